@@ -46,5 +46,6 @@ class Terminal:
         self.read_while(lambda: self.process.poll() is None)
         check(f"{what}: exit code {codes}", self.process.poll() in codes, f"got {self.process.poll()}: {self.seen[-500:]}")
         check_equal(f"{what}: the settings of the terminal", termios.tcgetattr(self.slave), self.before)
+        self.process.kill()
         os.close(self.master)
         os.close(self.slave)

@@ -10,10 +10,10 @@ import re
 import signal
 import subprocess
 import sys
+import tempfile
 import threading
-import time
 
-from member import ENV, check, check_equal, end
+from member import ENV, check, check_equal, end, read, wait_until
 from members import Members
 from terminal import Terminal
 
@@ -46,6 +46,17 @@ class Writer:
     def __exit__(self, *_):
         self.going = False
         self.thread.join()
+
+
+def interrupted_before_reading_a_key():
+    """Ctrl-C comes when the command knows of a key and has not read it yet. strace holds the command at this point for a second."""
+    with tempfile.NamedTemporaryFile() as trace:
+        live = Terminal("strace", "-DD", "-o", trace.name, "-e", "trace=?poll,ppoll", "-e", "inject=?poll,ppoll:delay_exit=1000000", CTL, "--endpoints", "127.0.0.1:1", "top")
+        check("under strace: the live view", live.read_until(b"q: quit"), live.seen)
+        live.press(b"x")
+        wait_until("poll() announces the key", lambda: "revents=POLLIN" in read(trace.name))
+        live.press(b"\x03")
+        finish(live, "Ctrl-C after another key", -signal.SIGINT)
 
 
 def main():
@@ -90,6 +101,7 @@ def main():
     check("nobody answers", live.read_until(b"No member answers"), live.seen)
     live.press(b"q")
     finish(live, "q without members", 0)
+    interrupted_before_reading_a_key()
     for arguments, want in ((("--interval", "1ms"), "--interval must be between"), (("--prefixes", "-1"), "--prefixes must be between"), (("x",), "top takes no arguments")):
         done = subprocess.run([CTL, "top", *arguments], capture_output=True, env=ENV, text=True, timeout=30, check=False)
         check(f"top {' '.join(arguments)}", done.returncode == 128 and want in done.stderr, done.stderr)

@@ -76,6 +76,8 @@ LiveScreen::LiveScreen() {
   if (::tcgetattr(STDIN_FILENO, &saved_settings) == 0) {
     termios settings = saved_settings;
     settings.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
+    // Otherwise Ctrl-C would discard a key that poll() has just announced, and read() would wait for ever.
+    settings.c_lflag |= NOFLSH;
     settings.c_cc[VMIN] = 1;
     settings.c_cc[VTIME] = 0;
     settings.c_cc[VSUSP] = _POSIX_VDISABLE;
