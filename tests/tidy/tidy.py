@@ -56,6 +56,7 @@ CODE_SPAN = re.compile(r"`((?:\w+::)+)(\w+)(?:\(\))?`|`([a-z]\w*)\(\)`")
 IDENTIFIER = re.compile(r"[A-Za-z_]\w*")
 NAMED_DOCUMENT = re.compile(r"\b(docs/[\w/-]+\.md)\b")
 LINK = re.compile(r"(?<!!)\[[^\]]*\]\(([^)\s#]+)(?:#[^)]*)?\)")
+LOOP_THROUGH_TEMPORARY = re.compile(r"\bfor \([^;\n]*? : (?:[\w.]|->)+\(\)->")
 LONGEST = 900
 SOURCE = (".h", ".cc", ".proto", ".py", ".go", ".sh", ".cmake")
 
@@ -197,6 +198,14 @@ def check_named_code(tree):
                 yield f"{name}:{line_of(text, match.start())}: names {match.group(0)}, which no source has"
 
 
+def check_loops(tree):
+    """Before GCC 15, the pointer in `for (x : f()->list())` is destroyed before the loop begins, and another thread may then free the list."""
+    for name, text in tree.items():
+        if name.endswith((".h", ".cc")) and under(name, ("libs", "tools")) and not name.endswith("_test.cc"):
+            for match in LOOP_THROUGH_TEMPORARY.finditer(text):
+                yield f"{name}:{line_of(text, match.start())}: the loop outlives a temporary pointer; keep the pointer in a variable"
+
+
 def check_markers(tree):
     for name, text in tree.items():
         for match in MARKERS.finditer(text):
@@ -216,7 +225,7 @@ def check_length(tree):
 
 
 RULES = [check_includes, check_pragma, check_test_names, check_registration, check_links, check_named_files, check_named_code,
-         check_markers, check_paths, check_length]
+         check_loops, check_markers, check_paths, check_length]
 
 
 def all_problems(tree):
@@ -253,6 +262,7 @@ def self_test():
         "names docs/Z.md, which is gone": ("libs/base/src/z.h", "#pragma once\n// docs/" "Z.md\n"),
         "names `Wal::flush`, which no source has": ("docs/C.md", "`Wal::flush` writes\n"),
         "names `leap()`, which no source has": ("docs/C.md", "`leap()` does\n"),
+        "outlives a temporary": ("libs/base/src/l.cc", "for (auto& m : cluster.facts()->members()) use(m);\n"),
         "leftover marker": ("libs/base/src/m.cc", "// TO" "DO later\n"),
         "a path of one machine": ("scripts/x", "cd /ro" "ot/src\n"),
         "second noun": ("libs/base/src/long.cc", "\n" * (LONGEST + 1)),

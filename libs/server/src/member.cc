@@ -347,7 +347,7 @@ void Member::time_to_live_for_peer(const etcdserverpb::LeaseTimeToLiveRequest& r
       if (!primary) return done(primary.error());
       auto response = primary_lessor_->time_to_live(request.id());
       if (response && request.keys())
-        for (base::Bytes& key : lessor()->keys(request.id())) response->add_keys(std::move(key));
+        for (auto keys = lessor()->keys(request.id()); base::Bytes& key : keys) response->add_keys(std::move(key));
       done(std::move(response));
     });
   });

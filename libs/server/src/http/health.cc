@@ -63,7 +63,8 @@ void health(const HealthSources& from, net::HttpExchangePtr exchange) {
   const auto excluded = request.query_values("exclude");
   const auto serializable = request.query_values("serializable");
   const bool local = !serializable.empty() && serializable.front() == "true";
-  for (const Alarm& alarm : from.cluster.facts()->alarms.active()) {
+  const auto facts = from.cluster.facts();
+  for (const Alarm& alarm : facts->alarms.active()) {
     if (std::ranges::find(excluded, alarm_name(alarm.kind)) != excluded.end()) continue;
     from.basics.logger.warn("serving /health false due to an alarm",
                             {{"alarm", fmt::format("memberID:{} alarm:{}", alarm.member_id, alarm_name(alarm.kind))}});

@@ -141,7 +141,8 @@ class PeerEndpoints : public std::enable_shared_from_this<PeerEndpoints> {
   }
   void answer_members(net::HttpExchange& exchange) const {
     std::string list;
-    for (const auto& [id, member] : cluster_.facts()->membership.members()) list += (list.empty() ? "" : ",") + member_json(member);
+    const auto facts = cluster_.facts();
+    for (const auto& [id, member] : facts->membership.members()) list += (list.empty() ? "" : ",") + member_json(member);
     respond(exchange, net::HttpResponse::json(200, "[" + list + "]\n"));
   }
   void answer_lease_error(net::HttpExchange& exchange, const base::Error& error) const {

@@ -26,7 +26,8 @@ void Succession::process_ended(raft::NodeId id) {
   std::vector<raft::Message> messages;
   int earlier = 0;
   bool votes = false;
-  for (const auto& [other, record] : member_.facts()->membership.members()) {
+  const auto facts = member_.facts();
+  for (const auto& [other, record] : facts->membership.members()) {
     if (other == id || record.is_learner) continue;
     if (other == state.member_id) votes = true;
     else messages.push_back({.type = raft::MessageType::kForgetLeader, .to = other, .from = state.member_id});
