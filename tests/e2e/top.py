@@ -69,6 +69,7 @@ def main():
             reading = json.loads(out)
             check_equal("one leader", sorted(member["role"] for member in reading["members"]), ["follower", "follower", "leader"])
             check("the members have a load", all(member["requestsPerSecond"] > 0 and member["dbSize"] > 0 for member in reading["members"]), out)
+            check("puts are among the slowest requests", any(slow["kind"] == "Put" and slow["meanMilliseconds"] > 0 for slow in reading["slowestRequests"]), out)
             check("there are new revisions", reading["revisionsPerSecond"] > 0, out)
             check_equal("the busiest prefix comes first", [prefix["prefix"] for prefix in reading["prefixes"]], ["/busy/", "/quiet/"])
             code, out, err = members.run(CTL, "top", "--interval", "500ms", "--prefixes", "0")

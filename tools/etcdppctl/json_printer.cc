@@ -186,6 +186,9 @@ class JsonPrinter final : public Printer {
       }
       return object.str();
     });
+    const std::string slowest = array(reading.slowest, [](const TopRequest& request) {
+      return Object().text("kind", request.kind).text("member", request.member).raw("meanMilliseconds", decimal(request.mean_seconds * 1000)).raw("requestsPerSecond", decimal(request.rate)).str();
+    });
     const std::string prefixes = array(reading.prefixes, [](const TopPrefix& prefix) {
       return Object().text("prefix", prefix.prefix).raw("writesPerSecond", decimal(prefix.writes)).raw("bytesPerSecond", decimal(prefix.bytes)).str();
     });
@@ -195,6 +198,7 @@ class JsonPrinter final : public Printer {
                     .raw("seconds", decimal(reading.seconds))
                     .raw("revisionsPerSecond", decimal(reading.revisions))
                     .raw("members", members)
+                    .raw("slowestRequests", slowest)
                     .raw("prefixes", prefixes)
                     .raw("notes", array(reading.notes, json_quote))
                     .str());

@@ -15,6 +15,13 @@ struct MetricSample {
   double value = 0;
 
   bool has(std::string_view label) const { return labels.find(label) != std::string_view::npos; }
+  /// The value of the label `type`.
+  std::string type() const {
+    constexpr std::string_view kBefore = "type=\"";
+    if (!has(kBefore)) return {};
+    const std::string_view rest = labels.substr(labels.find(kBefore) + kBefore.size());
+    return std::string(rest.substr(0, rest.find('"')));
+  }
 };
 
 MetricSample read_sample(std::string_view line) {
@@ -44,6 +51,9 @@ MemberLoad read_load(std::string_view metrics) {
       if (is_failure(sample)) load.failed += sample.value;
     } else if (sample.name == "etcd_server_request_duration_seconds_count") {
       timed = timed.value_or(0) + sample.value;
+      load.kinds[sample.type()].count += sample.value;
+    } else if (sample.name == "etcd_server_request_duration_seconds_sum") {
+      load.kinds[sample.type()].seconds += sample.value;
     } else if (sample.name == "etcd_server_request_duration_seconds_bucket" && sample.has("le=\"0.128\"")) {
       fast = fast.value_or(0) + sample.value;
     } else if (sample.name == "etcd_disk_wal_fsync_duration_seconds_count") {

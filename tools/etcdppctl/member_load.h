@@ -1,9 +1,17 @@
 #pragma once
 
+#include <map>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace etcdpp::ctl {
+
+/// How many requests of one kind a member has answered, and how long they took together.
+struct RequestTotals {
+  double count = 0;
+  double seconds = 0;
+};
 
 /// What a member has done since its start, from its page /metrics. The difference between two of them is its present load.
 struct MemberLoad {
@@ -13,6 +21,8 @@ struct MemberLoad {
   std::optional<double> slow{};
   double syncs = 0;  ///< of the log
   double sync_seconds = 0;
+  /// By the kind of request, such as "Put". Members before 3.7 do not tell them.
+  std::map<std::string, RequestTotals> kinds{};
 };
 
 /// The limit is one of the steps by which the members count.

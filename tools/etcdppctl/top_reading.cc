@@ -15,6 +15,8 @@
 namespace etcdpp::ctl {
 namespace {
 
+constexpr std::size_t kSlowestShown = 5;
+
 std::string with_decimals(double number, int decimals) {
   std::array<char, 64> text{};
   std::snprintf(text.data(), text.size(), "%.*f", decimals, number);
@@ -30,6 +32,15 @@ std::optional<MemberLoad> load_between(const MemberLoad& before, const MemberLoa
   return load;
 }
 
+/// Adds the kinds of requests that a member has answered between two pages.
+void add_requests(TopReading& reading, const std::string& member, const MemberLoad& before, const MemberLoad& now) {
+  for (const auto& [kind, totals] : now.kinds) {
+    const RequestTotals earlier = before.kinds.contains(kind) ? before.kinds.at(kind) : RequestTotals{};
+    const double count = totals.count - earlier.count, mean = (totals.seconds - earlier.seconds) / std::max(count, 1.0);
+    if (count > 0 && mean >= 0) reading.slowest.push_back({kind, member, count / reading.seconds, mean});
+  }
+}
+
 std::int64_t newest_revision(const ClusterReport& cluster) {
   std::int64_t revision = 0;
   for (const MemberAnswer& answer : cluster.members)
@@ -40,6 +51,8 @@ std::int64_t newest_revision(const ClusterReport& cluster) {
 /// A rate for people.
 std::string rate_text(double number) { return with_decimals(number, number > 0 && number < 10 ? 1 : 0); }
 
+std::string time_text(double seconds) { return with_decimals(seconds * 1000, 1) + " ms"; }
+
 std::string bytes_text(double bytes) { return base::human_bytes(static_cast<std::uint64_t>(std::max(0.0, bytes))); }
 
 std::vector<std::string> row_of(const TopMember& member) {
@@ -47,7 +60,7 @@ std::vector<std::string> row_of(const TopMember& member) {
   if (member.answers) row.insert(row.end(), {std::to_string(member.behind), bytes_text(static_cast<double>(member.db_size)), bytes_text(static_cast<double>(member.db_in_use))});
   else row.insert(row.end(), 3, "-");
   if (const auto& load = member.load)
-    row.insert(row.end(), {rate_text(load->requests), rate_text(load->failed), load->slow ? rate_text(*load->slow) : "-", load->syncs > 0 ? with_decimals(load->sync_seconds * 1000, 1) + " ms" : "-"});
+    row.insert(row.end(), {rate_text(load->requests), rate_text(load->failed), load->slow ? rate_text(*load->slow) : "-", load->syncs > 0 ? time_text(load->sync_seconds) : "-"});
   else row.insert(row.end(), 4, "-");
   return row;
 }
@@ -86,8 +99,11 @@ TopReading compare_samples(const TopSample& before, const TopSample& now) {
     }
     const auto first = before.loads.find(id), second = now.loads.find(id);
     if (first != before.loads.end() && second != now.loads.end()) member.load = load_between(first->second, second->second, reading.seconds);
+    if (member.load) add_requests(reading, member.name, first->second, second->second);
     reading.members.push_back(std::move(member));
   }
+  std::ranges::stable_sort(reading.slowest, std::greater{}, &TopRequest::mean_seconds);
+  reading.slowest.resize(std::min(reading.slowest.size(), kSlowestShown));
   for (const std::string& trouble : troubles) reading.notes.push_back("a member reports: " + trouble);
   if (!now.writes.error.empty()) reading.notes.push_back("the prefixes are not counted any more: " + now.writes.error);
   for (const auto& [prefix, heat] : now.writes.prefixes)
@@ -100,6 +116,11 @@ std::string top_text(const TopReading& reading) {
   std::vector<std::vector<std::string>> rows;
   for (const TopMember& member : reading.members) rows.push_back(row_of(member));
   text += text_columns({"NAME", "ROLE", "BEHIND", "DB SIZE", "IN USE", "REQUESTS/S", "FAILED/S", "SLOW/S", "LOG SYNC"}, rows);
+  if (!reading.slowest.empty()) {
+    rows.clear();
+    for (const TopRequest& request : reading.slowest) rows.push_back({base::printable(request.kind), base::printable(request.member), time_text(request.mean_seconds), rate_text(request.rate)});
+    text += "\n" + text_columns({"SLOWEST REQUESTS", "AT", "MEAN TIME", "REQUESTS/S"}, rows);
+  }
   if (!reading.prefixes.empty()) {
     rows.clear();
     for (const TopPrefix& prefix : reading.prefixes) rows.push_back({rate_text(prefix.writes), bytes_text(prefix.bytes), prefix.prefix.empty() ? "(keys without a prefix)" : base::printable(prefix.prefix)});

@@ -35,6 +35,14 @@ struct TopMember {
   std::optional<MemberLoad> load{};
 };
 
+/// A line of `top` about one kind of request at one member.
+struct TopRequest {
+  std::string kind;
+  std::string member;
+  double rate = 0;  ///< per second
+  double mean_seconds = 0;
+};
+
 struct TopPrefix {
   std::string prefix;
   double writes = 0, bytes = 0;  ///< per second
@@ -47,6 +55,7 @@ struct TopReading {
   double seconds = 0;
   double revisions = 0;  ///< per second
   std::vector<TopMember> members{};
+  std::vector<TopRequest> slowest{};  ///< the slowest comes first
   std::vector<TopPrefix> prefixes{};
   std::vector<std::string> notes{};
 };

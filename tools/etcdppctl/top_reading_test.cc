@@ -15,6 +15,7 @@ constexpr const char* kMetrics =
     "etcd_server_request_duration_seconds_bucket{success=\"true\",type=\"Put\",le=\"0.128\"} 7\n"
     "etcd_server_request_duration_seconds_bucket{success=\"true\",type=\"Put\",le=\"+Inf\"} 10\n"
     "etcd_server_request_duration_seconds_count{success=\"true\",type=\"Put\"} 10\n"
+    "etcd_server_request_duration_seconds_sum{success=\"true\",type=\"Put\"} 2.5\n"
     "etcd_disk_wal_fsync_duration_seconds_sum 1.5\n"
     "etcd_disk_wal_fsync_duration_seconds_count 300\n"
     "nonsense\n{ \n 5";
@@ -46,6 +47,8 @@ TEST_CASE("top: the page of a member tells its load, and lines that make no sens
   CHECK(load.slow == 3.0);
   CHECK(load.syncs == 300);
   CHECK(load.sync_seconds == 1.5);
+  CHECK(load.kinds.at("Put").count == 10);
+  CHECK(load.kinds.at("Put").seconds == 2.5);
   CHECK(!read_load("").slow);
 }
 
@@ -67,6 +70,17 @@ TEST_CASE("top: rates are differences per second") {
   CHECK(text.starts_with("Cluster c1, revision 70, 10 new revisions per second\n"));
   CHECK(text.find("m2    follower  7 ") != std::string::npos);
   CHECK(text.find("15        2.0 kB   /registry/\n") != std::string::npos);
+}
+
+TEST_CASE("top: the slowest requests are those of the last interval") {
+  TopSample before = sample_at(10, 50, 100, 100), now = sample_at(12, 70, 100, 300);
+  before.loads[1].kinds = {{"Compaction", {1, 9}}, {"Put", {10, 50}}};
+  now.loads[1].kinds = {{"Compaction", {1, 9}}, {"Put", {30, 50.04}}};
+  now.loads[2].kinds = {{"Range", {4, 1}}};
+  const TopReading reading = compare_samples(before, now);
+  CHECK(top_text(reading).ends_with("SLOWEST REQUESTS  AT  MEAN TIME  REQUESTS/S\n"
+                                    "Range             m2  250.0 ms   2.0\n"
+                                    "Put               m1  2.0 ms     10\n"));
 }
 
 TEST_CASE("top: a member that has started again has no load yet, and a silent one is named") {
