@@ -76,6 +76,30 @@ def compare(etcdutl, current):
         check_equal(f"hashkv with {len(arguments)} arguments: exit code", run(CTL, "hashkv", *arguments)[0], run(etcdutl, "hashkv", *arguments)[0])
 
 
+def defragment_for_etcd(etcd):
+    """The real etcd goes on with a database that we have defragmented."""
+    data = os.path.join(WORK, "etcd")
+    member = Member(CTL, etcd, data).must_be_ready()
+    try:
+        for n in range(20):
+            member.ctl("put", f"key{n % 2}", stdin=b"v" * 100_000)
+        member.ctl("compaction", "--physical", "20")
+        hashed, size = hash_of(member), size_of(member)
+        code, _, err = run(CTL, "defrag", "--data-dir", data)
+        check("a running etcd keeps its database", code == 1 and "in use by another process" in err, (code, err))
+        member.end()
+        if os.geteuid() == 0:
+            os.chown(f"{data}/member", 1234, 1234)
+        code, _, err = run(CTL, "defrag", "--data-dir", data)
+        check("defrag of a directory of etcd", code == 0 and err.startswith("Defragmented "), (code, err))
+        check_equal("the new file belongs to the owner of the directory", os.stat(f"{data}/member/snap/db").st_uid, os.stat(f"{data}/member").st_uid)
+        member = Member(CTL, etcd, data).must_be_ready()
+        check_equal("etcd has the same keys", hash_of(member), hashed)
+        check("and a much smaller database", size_of(member) < size / 2, (size_of(member), size))
+    finally:
+        member.end(kill=True)
+
+
 def main():
     member = Member(CTL, SERVER, DATA).must_be_ready()
     try:
@@ -87,6 +111,7 @@ def main():
         names()
         if tools := etcd_tools():
             compare(os.path.join(tools, "etcdutl"), hashed["hashRevision"])
+            defragment_for_etcd(os.path.join(tools, "etcd"))
         else:
             print("SKIPPED: the comparison with etcdutl, because it cannot be built without Go", flush=True)
 
@@ -103,11 +128,6 @@ def main():
         code, out, err = run(CTL, "defrag", "--data-dir", os.path.join(WORK, "nosuch"))
         check("a directory that is not there", code == 1 and err.startswith("Error: Failed to defragment etcd data["), err)
         check("is not created", not os.path.exists(os.path.join(WORK, "nosuch")))
-        etcd = os.path.join(WORK, "etcd")
-        os.makedirs(os.path.join(etcd, "member", "snap"))
-        shutil.copy(SNAPSHOT, os.path.join(etcd, "member", "snap", "db"))
-        code, out, err = run(CTL, "defrag", "--data-dir", etcd)
-        check("a directory of etcd", code == 1 and "only etcd's own etcdutl can defragment" in err, err)
     finally:
         member.end(kill=True)
         shutil.rmtree(WORK, ignore_errors=True)

@@ -7,6 +7,7 @@
 #include <etcdpp/recovery/offline_defragment.h>
 
 #include "command.h"
+#include "file_owner.h"
 #include "go_text.h"
 #include "session.h"
 
@@ -26,6 +27,7 @@ Outcome<> run_offline(Session& session) {
   });
   bar.clear();
   if (!done) return fail(kError, "Failed to defragment etcd data[" + base::printable(data_dir) + "] (" + base::printable(done.error().message()) + ")");
+  if (const auto given = give_to_owner(data_dir + "/member"); !given) return fail(kError, base::printable(given.error().message()));
   session.io.err << "Defragmented " << base::printable(data_dir) << ": " << base::human_bytes(done->allocated_before) << " before, "
                  << base::human_bytes(done->allocated_after) << " now.\n";
   return {};

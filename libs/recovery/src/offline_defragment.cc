@@ -1,21 +1,68 @@
 #include <etcdpp/recovery/offline_defragment.h>
 
+#include <sys/file.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
+#include <cstdio>
+#include <memory>
 #include <optional>
 #include <thread>
 #include <utility>
 
 #include <etcdpp/backend/backend.h>
 #include <etcdpp/backend/database_file.h>
+#include <etcdpp/bolt/file_writer.h>
+#include <etcdpp/bolt/reader.h>
+#include <etcdpp/recovery/errc.h>
 #include <etcdpp/wal/layout.h>
 
 namespace etcdpp::recovery {
 
+namespace {
+
+using BoltLock = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
+
+/// Takes the lock that a running etcd holds on its database. The lock of the log would not do, because the log may be anywhere.
+base::Result<BoltLock> lock_bolt_file(const std::string& path) {
+  BoltLock file(std::fopen(path.c_str(), "re"), std::fclose);
+  if (file && ::flock(::fileno(file.get()), LOCK_EX | LOCK_NB) == 0) return file;
+  if (errno == EWOULDBLOCK) return base::Error(Errc::kRunning, path + " is in use by another process; stop the member first");
+  return base::Error(std::error_code(errno, std::generic_category()), path);
+}
+
+base::Result<backend::Defragmented> defragment_bolt_file(base::Env& env, const base::Clock& clock, const std::string& directory, const Progress& progress) {
+  const base::Instant begin = clock.now();
+  const std::string path = directory + "/db";
+  ETCDPP_ASSIGN(const BoltLock lock, lock_bolt_file(path));
+  ETCDPP_ASSIGN(const auto reader, bolt::Reader::open(env, path));
+  ETCDPP_ASSIGN(const auto buckets, reader->buckets());
+  // etcd removes files whose names begin with db.tmp when it starts.
+  const std::string copy = path + ".tmp.defragmented";
+  if (env.exists(copy)) ETCDPP_TRY(env.remove(copy));
+  ETCDPP_ASSIGN(const auto writer, bolt::FileWriter::create(env, copy, reader->meta().page_size));
+  std::uint64_t copied = 0;
+  for (const bolt::Bucket& bucket : buckets) {
+    ETCDPP_TRY(writer->rows().begin_bucket(bucket.name));
+    ETCDPP_TRY(reader->scan(bucket.name, {}, [&](base::BytesView key, base::BytesView value) -> base::Result<> {
+      copied += key.size() + value.size();
+      if (progress) ETCDPP_TRY(progress(copied, reader->file_size()));
+      return writer->rows().add(key, value);
+    }));
+  }
+  ETCDPP_ASSIGN(const bolt::Plan written, writer->finish());
+  ETCDPP_TRY(env.rename(copy, path));
+  ETCDPP_TRY(env.sync_directory(directory));
+  return backend::Defragmented{.rows = written.rows, .allocated_before = reader->file_size(), .allocated_after = written.bytes(), .duration = clock.now() - begin};
+}
+
+}  // namespace
+
 base::Result<backend::Defragmented> offline_defragment(base::Env& env, const base::Clock& clock, const std::string& data_dir, const Progress& progress) {
   const std::string path = backend::database_path(data_dir);
   if (!env.exists(path) && env.exists(wal::snap_directory(data_dir) + "/db"))
-    return base::Error(std::make_error_code(std::errc::not_supported), data_dir + " has a database of etcd, which only etcd's own etcdutl can defragment");
+    return defragment_bolt_file(env, clock, wal::snap_directory(data_dir), progress);
   ETCDPP_ASSIGN(const auto file, backend::DatabaseFile::open(env, path));
   ETCDPP_ASSIGN(const auto identity, file->identity());
   backend::Options options;
