@@ -5,7 +5,7 @@ etcdpp_add_library(server
     src/archive/archive_file.cc src/archive/archiver.cc src/archive/chapter.cc src/archive/log_archive.cc
     src/http/browser_access.cc src/http/endpoints.cc src/http/health.cc src/http/metrics_endpoint.cc src/http/debug_vars.cc
     src/metrics/client_versions.cc src/metrics/families.cc src/metrics/grpc_metrics.cc src/metrics/health_checks.cc src/metrics/metrics_page.cc src/metrics/peer_metrics.cc src/metrics/process_stats.cc
-    src/metrics/request_times.cc
+    src/metrics/promotions.cc src/metrics/request_times.cc
     src/rpc/auth_service.cc src/rpc/cluster_service.cc src/rpc/health_service.cc src/rpc/history_loop.cc src/rpc/hub_host.cc src/rpc/interceptors.cc src/rpc/leader_watch.cc src/rpc/kv_service.cc src/rpc/lease_service.cc src/rpc/maintenance_service.cc
     src/rpc/range_answer.cc src/rpc/range_stream.cc src/rpc/request_log.cc src/rpc/row_producer.cc src/rpc/service.cc src/rpc/small_reads.cc src/rpc/snapshot_places.cc src/rpc/snapshot_sender.cc src/rpc/status_map.cc src/rpc/validation.cc src/rpc/lease_lists.cc src/rpc/local_call.cc src/rpc/local_client.cc
     src/rpc/watch_response.cc src/rpc/watch_service.cc

@@ -29,6 +29,8 @@ Database::~Database() = default;
 
 const std::string& Database::path() const { return environment_->path(); }
 
+std::size_t Database::open_reads() const { return environment_->acquired(); }
+
 base::Result<ReadTransaction> Database::begin_read() const {
   ETCDPP_ASSIGN(Reader * reader, environment_->acquire());
   return ReadTransaction(environment_.get(), reader);

@@ -193,6 +193,8 @@ base::Result<Reader*> Environment::acquire() const {
     if (const int rc = mdb_txn_renew(reader->transaction); rc != 0) {
       mdb_txn_abort(reader->transaction);
       delete reader;
+      std::lock_guard lock(shard.mutex);
+      --shard.existing;
       return error(rc, "renewal of a read transaction");
     }
     return reader;
@@ -200,7 +202,18 @@ base::Result<Reader*> Environment::acquire() const {
   MDB_txn* transaction = nullptr;
   if (const int rc = mdb_txn_begin(env_, nullptr, MDB_RDONLY, &transaction); rc != 0)
     return error(rc, "begin of a read transaction");
+  std::lock_guard lock(shard.mutex);
+  ++shard.existing;
   return new Reader{.transaction = transaction, .shard = shard_number};
+}
+
+std::size_t Environment::acquired() const {
+  std::size_t count = 0;
+  for (Shard& shard : shards_) {
+    std::lock_guard lock(shard.mutex);
+    count += shard.existing - shard.idle.size();
+  }
+  return count;
 }
 
 void Environment::release(Reader* reader) const {

@@ -73,6 +73,8 @@ class Environment {
 
   base::Result<Reader*> acquire() const;
   void release(Reader* reader) const;
+  /// How many readers have not been released.
+  std::size_t acquired() const;
 
   base::Error error(int code, const char* operation) const;
 
@@ -87,6 +89,7 @@ class Environment {
   struct alignas(64) Shard {
     std::mutex mutex;
     std::vector<Reader*> idle ETCDPP_GUARDED_BY(mutex);
+    std::size_t existing ETCDPP_GUARDED_BY(mutex) = 0;  // idle or not
   };
 
   std::shared_ptr<void> keep_alive_;

@@ -112,6 +112,7 @@ void ApplyLoop::replace_state(StatePointer next) {
   facts_changed_ = true;
   state_->store.publish(applied_index_);
   ports_.on_replaced(state_->store.revision());
+  state_->metrics.installing_snapshot = false;
   state_->logger.info("installed a snapshot that another member had sent",
                       {{"snapshot-index", applied_index_}, {"current-rev", state_->store.revision()}});
   publish();

@@ -84,7 +84,10 @@ base::Result<Bootstrapped> Member::bootstrap() {
   boot_options.has_peers = options.peers != nullptr;
   boot_options.joining = options.joining;
   boot_options.wal.on_sync = [&m = *metrics_](base::Duration took) { m.wal_sync.observe(took); };
-  boot_options.wal.on_write = [&m = *metrics_](std::size_t bytes) { m.wal_bytes.add(bytes); };
+  boot_options.wal.on_write = [&m = *metrics_](std::size_t bytes, base::Duration took) {
+    m.wal_bytes.add(bytes);
+    m.wal_write.observe(took);
+  };
   return server::bootstrap(boot_options);
 }
 
@@ -120,6 +123,7 @@ base::Result<> Member::assemble(Bootstrapped boot) {
       .failure = failure_,
       .logger = options_.logger,
       .clock = options_.clock,
+      .heartbeat_interval = config.heartbeat_interval,
       .election_timeout = config.election_timeout,
       .on_following = [this] { tasks_.post([this] { publish_attributes(); }); },
       .on_not_leading = [this] { tasks_.post([this] { primary_lessor_->demote(); }); },
@@ -234,6 +238,7 @@ void Member::assemble_snapshot_installer() {
       .env = options_.env,
       .clock = options_.clock,
       .logger = options_.logger,
+      .metrics = *metrics_,
       .present = present_,
       .committer = committer_,
       .state_options =

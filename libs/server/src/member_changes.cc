@@ -110,7 +110,11 @@ void MemberChanges::update(raft::NodeId id, std::vector<std::string> peer_urls, 
 }
 
 void MemberChanges::promote(raft::NodeId id, net::Executor& home, Done<void> done) const {
-  cluster_.raft_status([this, id, &home, done = std::make_shared<Done<void>>(std::move(done))](const raft::Status& status) {
+  Done<void> counted = [this, done = std::move(done)](base::Result<> outcome) mutable {
+    if (outcome || outcome.error().code != Errc::kNotLeader) basics_.metrics.promotions.count(outcome);
+    done(std::move(outcome));
+  };
+  cluster_.raft_status([this, id, &home, done = std::make_shared<Done<void>>(std::move(counted))](const raft::Status& status) {
     const base::Result<> learner = check_learner(status, id);
     home.post([this, id, &home, done, learner] {
       if (!learner) return (*done)(learner.error());

@@ -21,6 +21,7 @@ struct MemberState {
   std::atomic<std::uint64_t> applied{0};
   std::atomic<std::uint64_t> leader_changes{0};
   std::atomic<std::uint64_t> proposals_failed{0};
+  std::atomic<std::uint64_t> late_heartbeats{0};
   /// The time when this member last lost a leader, in nanoseconds of the monotonic clock. 0 means never.
   std::atomic<std::int64_t> leader_lost_at{0};
   /// At the last tick: how long the oldest applied change has been waiting for its commit to the database, in nanoseconds.

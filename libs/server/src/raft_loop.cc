@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <etcdpp/base/bytes.h>
+#include <etcdpp/config/duration.h>
 #include <etcdpp/raft/errc.h>
 
 #include "errc.h"
@@ -21,15 +22,27 @@ RaftLoop::RaftLoop(raft::RawNode raw, std::unique_ptr<raft::MemoryStorage> stora
 void RaftLoop::tick() {
   node_.tick();
   node_.run([this] {
-    settle_moves(ports_.clock.now());
+    const base::Instant now = ports_.clock.now();
+    const base::Duration silence = now - std::exchange(last_tick_, now);
+    settle_moves(now);
     if (node_.raw().soft_state().role != raft::Role::kLeader) return;
+    const raft::Status status = node_.raw().status();
+    if (status.progress.size() > 1) note_late_heartbeats(silence, status.progress.size() - 1);
     const base::Duration uncommitted(ports_.member.uncommitted_for.load(std::memory_order_relaxed));
     const bool waits = apply_->waits_for_commit() || uncommitted > MemberState::kLateCommit;
-    const auto successor = standstill_.look(ports_.clock.now(), node_.raw().status(), waits);
+    const auto successor = standstill_.look(now, status, waits);
     if (!successor) return;
     ports_.logger.warn("this leader's disk stands still, and the others go on; handing over the leadership", {{"new-leader", base::hex(*successor)}});
     node_.raw().transfer_leader(*successor);
   });
+}
+
+void RaftLoop::note_late_heartbeats(base::Duration silence, std::size_t followers) {
+  const base::Duration allowed = 2 * ports_.heartbeat_interval;
+  if (silence <= allowed) return;
+  ports_.member.late_heartbeats.fetch_add(followers, std::memory_order_relaxed);
+  ports_.logger.warn("leader failed to send out heartbeat on time; the process was paused or had no processor",
+                     {{"heartbeat-interval", config::go_duration(ports_.heartbeat_interval)}, {"exceeded-duration", config::go_duration(silence - allowed)}});
 }
 
 bool RaftLoop::propose(std::uint64_t id, raft::EntryType type, base::SharedBytes payload, std::uint32_t max_wait_ticks,

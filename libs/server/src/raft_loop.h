@@ -35,6 +35,7 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
     Failure& failure;
     base::Logger& logger;
     const base::Clock& clock;
+    base::Duration heartbeat_interval;
     base::Duration election_timeout;
     /// Called when another member leads now.
     std::function<void()> on_following;
@@ -104,6 +105,8 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
  private:
   void route(std::vector<raft::Message> responses);
   void soft_state_changed(const raft::SoftState& state);
+  /// Counts and logs the heartbeats of a leader that has had no tick for this long, if they are late.
+  void note_late_heartbeats(base::Duration silence, std::size_t followers);
   /// Up to where another member has the log of this leader.
   std::optional<raft::Index> match_of(raft::NodeId id);
   void compact_now(std::uint64_t index, std::uint64_t catchup);
@@ -118,6 +121,7 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
   AnswerBatch answers_;
   TransferHolds holds_;
   Standstill standstill_;
+  base::Instant last_tick_ = ports_.clock.now();
   std::uint64_t compacted_to_ = 0;
   struct Move {
     raft::NodeId to;

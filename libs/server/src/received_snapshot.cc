@@ -112,7 +112,9 @@ base::Result<> ReceivedSnapshot::finish() {
     ETCDPP_TRY(check(check_.facts()));
   }
   ETCDPP_FAILPOINT("receivedSnapshotBeforeFinish");
+  const base::Instant complete = options_.clock.now();
   ETCDPP_TRY(fresh_->finish());
+  last_sync_ = options_.clock.now() - complete;
   fresh_.reset();
   if (!body_exists_) return {};
   ETCDPP_TRY(base::remove_in_pieces(options_.env, body_path_));

@@ -63,6 +63,9 @@ class ReceivedSnapshot {
 
   const raft::SnapshotMetadata& metadata() const { return metadata_; }
   std::uint64_t body_bytes() const { return written_; }
+  base::Instant begun() const { return begun_; }
+  /// How long finish() took to make the database durable.
+  base::Duration last_sync() const { return last_sync_; }
 
   /// Room for two segments of the log, and for what the present database may still write.
   static constexpr std::uint64_t kReserve = 256u << 20;
@@ -79,6 +82,8 @@ class ReceivedSnapshot {
 
   AppliedStateOptions options_;
   const raft::SnapshotMetadata metadata_;
+  const base::Instant begun_ = options_.clock.now();
+  base::Duration last_sync_{};
   std::uint64_t written_ = 0;
   std::uint64_t checked_ = 0;  // the free space was checked after so many bytes
   std::unique_ptr<backend::FreshDatabase> fresh_;

@@ -50,6 +50,11 @@ void put_fresh_auth_revision(backend::Backend& backend) {
   backend.buffer().put(Bucket::kAuth, kAuthRevisionKey, base::BytesView(one, 8));
 }
 
+base::Result<std::uint64_t> read_auth_revision(const backend::ReadTransaction& rows) {
+  ETCDPP_ASSIGN(const auto row, rows.get(Bucket::kAuth, kAuthRevisionKey));
+  return row && row->size() == 8 ? base::get_be64(row->data()) : 1;
+}
+
 base::Result<Membership> load_membership(const exchange::BucketScan& scan) {
   Membership membership;
   ETCDPP_TRY(scan(Bucket::kMembers, [&](base::BytesView, base::BytesView value) -> base::Result<> {

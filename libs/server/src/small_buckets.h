@@ -61,5 +61,7 @@ base::SharedBytes store_document(const Membership& membership);
 
 /// In a new store, auth/authRevision is 1. As in etcd, this is written without a log entry.
 void put_fresh_auth_revision(backend::Backend& backend);
+/// The revision of users and roles. A new store has revision 1, even before its first commit.
+base::Result<std::uint64_t> read_auth_revision(const backend::ReadTransaction& rows);
 
 }  // namespace etcdpp::server

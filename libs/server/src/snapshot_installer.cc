@@ -57,6 +57,8 @@ void SnapshotInstaller::end(std::shared_ptr<ReceivedSnapshot> received, raft::Me
 
 base::Result<> SnapshotInstaller::prepare(const std::shared_ptr<ReceivedSnapshot>& received) {
   ETCDPP_TRY(received->finish());
+  ports_.metrics.received_database_save.observe(ports_.clock.now() - received->begun());
+  ports_.metrics.received_database_sync.observe(received->last_sync());
   ETCDPP_ASSIGN(std::shared_ptr<AppliedState> next, received->open());
   if (!same_members(next->membership.conf_state(), received->metadata().conf_state))
     return base::Error(Errc::kBadSnapshot, "the members in the database are not those in the message");
@@ -105,6 +107,7 @@ base::Result<> SnapshotInstaller::before_marker(const raft::SnapshotMetadata& me
     // After the marker, a start needs the file.
     offer_.received->keep();
   }
+  ports_.metrics.installing_snapshot = true;
   // A periodic snapshot that is under way ends here, too.
   ports_.committer.pause();
   ETCDPP_FAILPOINT("installationBeforeSnapFile");

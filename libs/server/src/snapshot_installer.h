@@ -11,6 +11,7 @@
 
 #include "applied_state.h"
 #include "committer.h"
+#include "metrics/member_metrics.h"
 #include "present_state.h"
 #include "received_snapshot.h"
 #include "wal_loop.h"
@@ -47,6 +48,7 @@ class SnapshotInstaller final : public SnapshotStorage {
     base::Env& env;
     const base::Clock& clock;
     base::Logger& logger;
+    MemberMetrics& metrics;
     PresentState& present;
     Committer& committer;
     /// How a state of this member is opened.

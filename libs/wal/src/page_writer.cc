@@ -3,14 +3,15 @@
 #include <cstring>
 
 #include <etcdpp/base/assert.h>
+#include <etcdpp/wal/wal.h>
 
 namespace etcdpp::wal {
 
-PageWriter::PageWriter(base::File& file, std::uint64_t offset, std::function<void(std::size_t)> on_write)
+PageWriter::PageWriter(base::File& file, std::uint64_t offset, const Options& options)
     : file_(&file),
       flushed_offset_(offset),
       buffer_(new char[kBufferSize + kPageSize]),
-      on_write_(std::move(on_write)) {}
+      options_(options) {}
 
 void PageWriter::reset(base::File& file, std::uint64_t offset) {
   ETCDPP_ASSERT(buffered_ == 0, "a segment is left with bytes in the buffer");
@@ -49,9 +50,11 @@ base::Result<> PageWriter::flush() {
 }
 
 base::Result<> PageWriter::write_through(base::BytesView bytes) {
+  const auto now = [this] { return options_.clock ? options_.clock->now() : base::Instant{}; };
+  const base::Instant begin = now();
   ETCDPP_TRY(file_->write_at(flushed_offset_, bytes));
   flushed_offset_ += bytes.size();
-  if (on_write_) on_write_(bytes.size());
+  if (options_.on_write) options_.on_write(bytes.size(), now() - begin);
   return {};
 }
 

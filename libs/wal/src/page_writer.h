@@ -1,13 +1,14 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/env.h>
 
 namespace etcdpp::wal {
+
+struct Options;
 
 /// A buffer in front of the tail segment that writes whole 4096-byte pages of the file whenever it must write before
 /// flush(): a write torn by a crash then leaves whole sectors of preallocated zeros, which the reader recognises.
@@ -17,8 +18,8 @@ class PageWriter {
   static constexpr std::size_t kPageSize = 4096;
   static constexpr std::size_t kBufferSize = 128 * 1024;
 
-  /// Appends to `file` from `offset` on; the file outlives the writer or reset().
-  PageWriter(base::File& file, std::uint64_t offset, std::function<void(std::size_t)> on_write);
+  /// Appends to `file` from `offset` on; the file outlives the writer or reset(), and the options outlive the writer.
+  PageWriter(base::File& file, std::uint64_t offset, const Options& options);
 
   /// Goes on in another file. What is buffered must have been flushed.
   void reset(base::File& file, std::uint64_t offset);
@@ -48,7 +49,7 @@ class PageWriter {
   std::size_t buffered_ = 0;
   /// One page of slack: the last page of a full buffer is completed in place.
   std::unique_ptr<char[]> buffer_;
-  std::function<void(std::size_t)> on_write_;
+  const Options& options_;
 };
 
 }  // namespace etcdpp::wal

@@ -66,7 +66,7 @@ base::Result<std::unique_ptr<Wal>> Wal::create(base::Env& env, const std::string
   ETCDPP_ASSIGN(first.file, env.open(temporary + "/" + first.name, base::OpenMode::kCreateNew, 0600));
   ETCDPP_TRY(first.file->lock(false));
   ETCDPP_TRY(first.file->allocate(wal->options_.segment_size));
-  wal->writer_ = std::make_unique<PageWriter>(*first.file, 0, wal->options_.on_write);
+  wal->writer_ = std::make_unique<PageWriter>(*first.file, 0, wal->options_);
   wal->held_.push_back(std::move(first));
   ETCDPP_TRY(wal->append_heads());
   ETCDPP_TRY(wal->save_snapshot({}));

@@ -99,7 +99,7 @@ base::Result<Wal::Opened> Wal::open_once(base::Env& env, const std::string& dire
   wal.last_state_ = replay.result.hard_state;
   // Any of the entries that are not committed yet may change the members.
   if (wal.newest_index_ > wal.last_state_.commit) wal.uncommitted_change_ = wal.newest_index_;
-  wal.writer_ = std::make_unique<PageWriter>(*wal.held_.back().file, end, wal.options_.on_write);
+  wal.writer_ = std::make_unique<PageWriter>(*wal.held_.back().file, end, wal.options_);
   wal.preallocator_ = std::make_unique<Preallocator>(env, directory, wal.options_.segment_size);
   const std::uint64_t end_index = replay.end_index();
   opened.read = std::move(replay.result);

@@ -180,7 +180,7 @@ TEST_CASE("wal: writes that overflow the buffer end at page boundaries, and larg
   bool flushing = false;
   wal::Options options;
   log.reset();
-  options.on_write = [&](std::size_t bytes) {
+  options.on_write = [&](std::size_t bytes, base::Duration) {
     file_end += bytes;
     if (!flushing) CHECK(file_end % 4096 == 0);
   };

@@ -7,6 +7,7 @@
 #include "counter.h"
 #include "health_checks.h"
 #include "histogram.h"
+#include "promotions.h"
 #include "request_times.h"
 
 namespace etcdpp::server {
@@ -26,6 +27,7 @@ struct Operations {
 struct MemberMetrics {
   // Written by the log loop.
   Histogram wal_sync{exponential_bounds(0.001, 2, 14)};
+  Histogram wal_write{exponential_bounds(0.001, 2, 14)};
   OwnedCounter wal_bytes;
 
   // Written by the commit loop.
@@ -79,6 +81,14 @@ struct MemberMetrics {
   Histogram snapshot_save{exponential_bounds(0.001, 2, 14)};
   Histogram snapshot_encode{exponential_bounds(0.001, 2, 14)};
   Histogram snapshot_sync{exponential_bounds(0.001, 2, 14)};
+
+  /// In seconds: storing the database that another member sends, from its first byte on, and the last sync of it.
+  Histogram received_database_save{exponential_bounds(0.1, 2, 10)};
+  Histogram received_database_sync{exponential_bounds(0.001, 2, 14)};
+  /// Raft has accepted that database, and apply does not use it yet.
+  std::atomic<bool> installing_snapshot{false};
+
+  PromotionCounts promotions;
 
   Counter health_successes, health_failures;
   HealthCheckCounts health_checks;

@@ -6,6 +6,7 @@
 
 #include "../network/peer_network.h"
 #include "../rpc/watch_service.h"
+#include "../small_buckets.h"
 #include "peer_metrics.h"
 #include "process_stats.h"
 
@@ -51,6 +52,9 @@ void MetricsPage::collect_server(Families& families) const {
   families.gauge("etcd_server_is_leader", "1 while this member leads.", state.is_leader());
   families.gauge("etcd_server_is_learner", "1 while this member has no vote.", state.learner);
   families.counter("etcd_server_leader_changes_seen_total", "Leaders seen coming.", number(state.leader_changes.load()));
+  families.counter("etcd_server_heartbeat_send_failures_total", "Heartbeats that left more than an interval late.", number(state.late_heartbeats.load()));
+  families.gauge("etcd_server_snapshot_apply_in_progress_total", "1 while a snapshot from another member is being installed.", metrics.installing_snapshot);
+  metrics.promotions.collect(families);
   families.gauge("etcd_server_proposals_applied_total", "Index of the last entry applied.", number(state.applied.load()));
   families.gauge("etcd_server_proposals_committed_total", "Index of the last entry known to be committed.",
                  number(state.committed.load()));
@@ -98,6 +102,7 @@ void MetricsPage::collect_server(Families& families) const {
 void MetricsPage::collect_disk(Families& families) const {
   const MemberMetrics& metrics = basics_.metrics;
   families.histogram("etcd_disk_wal_fsync_duration_seconds", "Time of one fdatasync of the write-ahead log.", metrics.wal_sync);
+  families.histogram("etcd_disk_wal_write_duration_seconds", "Time of one write to the write-ahead log.", metrics.wal_write);
   families.gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the write-ahead log.", number(metrics.wal_bytes.value()));
   families.histogram("etcd_disk_backend_commit_duration_seconds", "Time of one commit of the database.", metrics.backend_commit);
   families.histogram("etcd_disk_backend_defrag_duration_seconds", "Time of one defragmentation.", metrics.defragmentation);
@@ -105,6 +110,8 @@ void MetricsPage::collect_disk(Families& families) const {
   families.histogram("etcd_debugging_snap_save_marshalling_duration_seconds", "Time to make the bytes of one .snap file.",
                      metrics.snapshot_encode);
   families.histogram("etcd_snap_fsync_duration_seconds", "Time of the fsync of one .snap file.", metrics.snapshot_sync);
+  families.histogram("etcd_snap_db_save_total_duration_seconds", "Time to store a database from another member.", metrics.received_database_save);
+  families.histogram("etcd_snap_db_fsync_duration_seconds", "Time of the last sync of such a database.", metrics.received_database_sync);
   if (!basics_.config.wal_archive.empty()) {
     families.counter("etcdpp_archive_segments_total", "Segments of the log copied into --wal-archive.", number(metrics.archived_segments.value()));
     families.counter("etcdpp_archive_failures_total", "Attempts to write to --wal-archive that failed.", number(metrics.archive_failures.value()));
@@ -125,6 +132,11 @@ void MetricsPage::collect_store(Families& families) const {
   families.counter("etcd_mvcc_delete_total", "Deletions of a key or range.", number(metrics.deletes.value()));
   families.counter("etcd_mvcc_txn_total", "Transactions of more than one operation.", number(metrics.txns.value()));
   families.gauge("etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes of keys and values put.", number(metrics.put_bytes.value()));
+
+  const auto database = storage_.database();
+  families.gauge("etcd_mvcc_db_open_read_transactions", "Read transactions that are open now.", number(database->open_reads()));
+  if (const auto rows = database->begin_read())
+    if (const auto revision = read_auth_revision(*rows)) families.gauge("etcd_debugging_auth_revision", "Revision of users and roles.", number(*revision));
 
   const mvcc::ViewRef view = storage_.views().current();
   families.gauge("etcd_debugging_mvcc_keys_total", "Keys that exist.",

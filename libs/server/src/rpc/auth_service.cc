@@ -10,6 +10,7 @@
 
 #include "../apply/requests.h"
 #include "../errc.h"
+#include "../small_buckets.h"
 
 namespace etcdpp::server {
 
@@ -18,7 +19,6 @@ namespace {
 namespace pb = etcdserverpb;
 using Rows = backend::ReadTransaction;
 
-constexpr base::BytesView kAuthRevisionRow = "authRevision";
 constexpr std::string_view kRootRole = "root";
 
 /// The user or role with this name. Empty if there is no such row.
@@ -53,9 +53,8 @@ base::Result<> auth_enable(const pb::AuthEnableRequest&, const Rows&, pb::AuthEn
 base::Result<> auth_disable(const pb::AuthDisableRequest&, const Rows&, pb::AuthDisableResponse&) { return {}; }
 base::Result<> authenticate(const pb::AuthenticateRequest&, const Rows&, pb::AuthenticateResponse&) { return base::Error(Errc::kAuthNotEnabled); }
 base::Result<> auth_status(const pb::AuthStatusRequest&, const Rows& rows, pb::AuthStatusResponse& response) {
-  // A new store has revision 1, even before its first commit.
-  ETCDPP_ASSIGN(const auto revision, rows.get(backend::Bucket::kAuth, kAuthRevisionRow));
-  response.set_authrevision(revision && revision->size() == 8 ? base::get_be64(revision->data()) : 1);
+  ETCDPP_ASSIGN(const std::uint64_t revision, read_auth_revision(rows));
+  response.set_authrevision(revision);
   return {};
 }
 

@@ -45,6 +45,8 @@ class Database {
   /// a buffer that the View no longer has, and in a commit that the transaction does not see yet.
   /// Errors: kTooManyReaders.
   base::Result<ReadTransaction> begin_read() const;
+  /// How many read transactions are open now.
+  std::size_t open_reads() const;
 
   /// LMDB's environment, for the sources of this library only.
   Environment& environment() const { return *environment_; }

@@ -28,12 +28,12 @@ struct Options {
   /// `--unsafe-no-fsync`: does everything except the fdatasync.
   bool unsafe_no_fsync = false;
   base::Logger* logger = &base::null_logger();
-  /// Measures the syncs. Without it, nothing is measured.
+  /// Measures writes and syncs. Without it, nothing is measured.
   const base::Clock* clock = nullptr;
   /// Called with the duration of each fdatasync of a segment (`etcd_disk_wal_fsync_duration_seconds`).
   std::function<void(base::Duration)> on_sync;
-  /// Called with the size of each write (`etcd_disk_wal_write_bytes_total`).
-  std::function<void(std::size_t)> on_write;
+  /// Called with the size and the duration of each write (`etcd_disk_wal_write_bytes_total`, `…_write_duration_seconds`).
+  std::function<void(std::size_t, base::Duration)> on_write;
 };
 
 /// Conditions for the end of the log, in addition to etcd's rules.
