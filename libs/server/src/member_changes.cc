@@ -139,8 +139,12 @@ void MemberChanges::promote_at_leader(raft::NodeId id, net::Executor& home, Done
   request.method = "POST";
   request.target = "/members/promote/" + std::to_string(id);
   request.once = true;  // a second promotion would be refused
-  network_->ask(leader, std::move(request), basics_.config.request_timeout(), [&home, done = std::move(done)](base::Result<PeerAnswer> answer) mutable {
-    home.post([done = std::move(done), outcome = answer ? outcome_of(*answer) : base::Result<>(base::Error(Errc::kTimeout))]() mutable { done(std::move(outcome)); });
+  network_->ask(leader, std::move(request), basics_.config.request_timeout(), [this, &home, done = std::move(done)](base::Result<PeerAnswer> answer) mutable {
+    home.post([this, &home, done = std::move(done), outcome = answer ? outcome_of(*answer) : base::Result<>(base::Error(Errc::kTimeout))]() mutable {
+      if (!outcome) return done(std::move(outcome));
+      // The client gets this member's list, which must show the promotion. If the wait fails, the promotion has happened all the same.
+      cluster_.read_indexer().request([done = std::move(done)](const base::Result<>&) mutable { done({}); }, home, basics_.clock.now() + basics_.config.request_timeout());
+    });
   });
 }
 
