@@ -33,26 +33,26 @@ func leaderAndOther(c *cluster.Cluster) (leader, other *cluster.Member, err erro
 	return leader, other, nil
 }
 
-func afterKill(c *cluster.Cluster) (time.Duration, error) {
+func afterKill(c *cluster.Cluster) (first, slowest time.Duration, err error) {
 	leader, other, err := leaderAndOther(c)
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	puts := beginPuts(other)
-	defer puts.end()
+	defer puts.finish()
 	time.Sleep(settle)
 	killed := time.Now()
 	if err := leader.End(syscall.SIGKILL); err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	for deadline := time.After(limit); ; {
 		select {
 		case answer := <-puts.answers:
 			if answer.sent.After(killed) {
-				return answer.came.Sub(killed), leader.Start()
+				return answer.came.Sub(killed), puts.finish(), leader.Start()
 			}
 		case <-deadline:
-			return 0, fmt.Errorf("no put was answered within %v of the kill", limit)
+			return 0, 0, fmt.Errorf("no put was answered within %v of the kill", limit)
 		}
 	}
 }
@@ -77,7 +77,7 @@ func afterTermination(c *cluster.Cluster) (gap, end time.Duration, err error) {
 		}
 	}
 	puts := beginPuts(other)
-	defer puts.end()
+	defer puts.finish()
 	time.Sleep(settle)
 	began := time.Now()
 	ended := make(chan error, 1)

@@ -4,7 +4,8 @@
 //
 // A client sends a new put every 10 ms to a member that survives. Measured are
 //
-//   - after kill -9 of the leader: the time from the kill to the first answer to a put that was sent after it;
+//   - after kill -9 of the leader: the time from the kill to the first answer to a put that was sent after it, and the longest
+//     wait of any put for its answer, which may be an error;
 //   - while the leader ends by SIGTERM, with 100 watches open on it: the longest time between two answers, and how long it took to end.
 package main
 
@@ -28,7 +29,7 @@ func main() {
 	if flag.NArg() == 0 {
 		log.Fatal("name the programs to measure: failover [-rounds 10] etcdppd etcd")
 	}
-	fmt.Printf("%d rounds, median (longest)\n%-14s %26s %26s %26s\n", *rounds, "", "kill -9: first put", "SIGTERM: longest gap", "SIGTERM: process ended")
+	fmt.Printf("%d rounds, median (longest)\n%-14s %26s %26s %26s %26s\n", *rounds, "", "kill -9: first put", "kill -9: slowest answer", "SIGTERM: longest gap", "SIGTERM: process ended")
 	for _, program := range flag.Args() {
 		if err := measure(program); err != nil {
 			log.Fatalf("%s: %v", program, err)
@@ -50,20 +51,20 @@ func measure(program string) error {
 	if err := c.Start(c.Members...); err != nil {
 		return err
 	}
-	var killed, gaps, ends []time.Duration
+	var killed, waits, gaps, ends []time.Duration
 	for range *rounds {
-		first, err := afterKill(c)
+		first, slowest, err := afterKill(c)
 		if err != nil {
 			return err
 		}
-		killed = append(killed, first)
+		killed, waits = append(killed, first), append(waits, slowest)
 		gap, end, err := afterTermination(c)
 		if err != nil {
 			return err
 		}
 		gaps, ends = append(gaps, gap), append(ends, end)
 	}
-	fmt.Printf("%-14s %26s %26s %26s\n", filepath.Base(program), summary(killed), summary(gaps), summary(ends))
+	fmt.Printf("%-14s %26s %26s %26s %26s\n", filepath.Base(program), summary(killed), summary(waits), summary(gaps), summary(ends))
 	return nil
 }
 

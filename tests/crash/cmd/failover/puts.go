@@ -15,9 +15,19 @@ type puts struct {
 	answers chan answer
 	stop    context.CancelFunc
 	all     sync.WaitGroup
+
+	mu      sync.Mutex
+	slowest time.Duration
 }
 
 type answer struct{ sent, came time.Time }
+
+// finish sends no more puts, waits for those that are on their way, and returns how long the slowest of all took, failed or not.
+func (p *puts) finish() time.Duration {
+	p.stop()
+	p.all.Wait()
+	return p.slowest
+}
 
 func beginPuts(m *cluster.Member) *puts {
 	ctx, stop := context.WithCancel(context.Background())
@@ -26,9 +36,14 @@ func beginPuts(m *cluster.Member) *puts {
 		for ticks := time.NewTicker(interval); ; {
 			p.all.Go(func() {
 				sent := time.Now()
-				if _, err := m.Client().Put(ctx, "key", "value"); err == nil {
+				call, done := context.WithTimeout(context.Background(), limit)
+				defer done()
+				if _, err := m.Client().Put(call, "key", "value"); err == nil {
 					p.answers <- answer{sent, time.Now()}
 				}
+				p.mu.Lock()
+				defer p.mu.Unlock()
+				p.slowest = max(p.slowest, time.Since(sent))
 			})
 			select {
 			case <-ctx.Done():
@@ -39,10 +54,4 @@ func beginPuts(m *cluster.Member) *puts {
 		}
 	})
 	return p
-}
-
-// end the puts. Nobody reads the answers any more.
-func (p *puts) end() {
-	p.stop()
-	p.all.Wait()
 }
