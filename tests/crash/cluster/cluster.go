@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -25,7 +26,7 @@ import (
 // callTimeout bounds a single call on a cluster that is well.
 const callTimeout = 10 * time.Second
 
-// Cluster is a set of members on loopback ports. Its functions are for one goroutine.
+// Cluster is a set of members on loopback ports, or on machines. Its functions are for one goroutine.
 type Cluster struct {
 	Members []*Member
 	Network *Network
@@ -34,14 +35,16 @@ type Cluster struct {
 	named   int // how many names have been given
 
 	mu        sync.Mutex
-	processes map[string]int // name → process id, of all that run
+	processes map[string]int      // name → process id, of all that run
+	machines  map[string]*Machine // by the name of the member
 }
 
 // Member is one process of a Cluster.
 type Member struct {
 	*harness.Server
-	Name string
-	ID   uint64 // known once the cluster has answered
+	Name    string
+	ID      uint64   // known once the cluster has answered
+	Machine *Machine // nil without Options.Machines
 
 	cluster *Cluster
 	door    *Door
@@ -54,14 +57,21 @@ type Options struct {
 	Programs []string // one for each member
 	Flags    []string // of every member
 	Direct   bool     // the members talk to each other without the Network, so nothing can disturb them
+	Machines bool     // each member has a Machine
 	// Environment returns further variables for a member with this data directory. Nil: none.
 	Environment func(dataDir string) []string
 }
 
 // New prepares a cluster.
 func New(options Options) (*Cluster, error) {
-	c := &Cluster{options: options, processes: map[string]int{}}
-	c.Network = NewNetwork(c.nameOfOwner)
+	c := &Cluster{options: options, processes: map[string]int{}, machines: map[string]*Machine{}}
+	c.Network = NewNetwork(harness.Loopback, c.nameOfOwner)
+	if options.Machines {
+		if err := prepareHub(); err != nil {
+			return nil, err
+		}
+		c.Network = NewNetwork(peersHub, c.nameOfMachine)
+	}
 	doors := make([]*Door, len(options.Programs))
 	ports := make([]*harness.Ports, len(options.Programs))
 	var all []string
@@ -91,7 +101,7 @@ func (c *Cluster) url(door *Door, ports *harness.Ports) string {
 	if c.options.Direct {
 		port = ports.Peer
 	}
-	return fmt.Sprintf("http://127.0.0.1:%d", port)
+	return fmt.Sprintf("http://%s:%d", c.Network.host, port)
 }
 
 func (c *Cluster) newPorts(name string) (*Door, *harness.Ports, error) {
@@ -105,27 +115,40 @@ func (c *Cluster) newPorts(name string) (*Door, *harness.Ports, error) {
 		return nil, nil, err
 	}
 	defer second.Close()
-	door, err := c.Network.NewDoor(name, fmt.Sprintf("127.0.0.1:%d", peer))
+	host := harness.Loopback
+	if c.options.Machines {
+		machine, err := newMachine(name, c.named, c.options.Folder)
+		if err != nil {
+			return nil, nil, err
+		}
+		host = machine.PeerHost
+		c.mu.Lock()
+		c.machines[name] = machine
+		c.mu.Unlock()
+	}
+	door, err := c.Network.NewDoor(name, fmt.Sprintf("%s:%d", host, peer))
 	return door, &harness.Ports{Client: client, Peer: peer}, err
 }
 
 func (c *Cluster) add(program string, door *Door, ports *harness.Ports, initialCluster, state string) error {
-	m := &Member{Name: door.member, cluster: c, door: door}
-	dataDir := filepath.Join(c.options.Folder, m.Name)
-	var environment []string
-	if c.options.Environment != nil {
-		environment = c.options.Environment(dataDir)
-	}
-	m.Server = harness.Prepare(program, harness.Options{
+	m := &Member{Name: door.member, Machine: c.machines[door.member], cluster: c, door: door}
+	options := harness.Options{
 		Name:             m.Name,
-		DataDir:          dataDir,
-		Env:              environment,
+		DataDir:          filepath.Join(c.options.Folder, m.Name),
 		Ports:            ports,
 		AdvertisePeerURL: c.url(door, ports),
 		InitialCluster:   initialCluster,
 		Flags:            append([]string{"--initial-cluster-state", state}, c.options.Flags...),
 		LogFile:          filepath.Join(c.options.Folder, m.Name+".log"),
-	})
+	}
+	if on := m.Machine; on != nil {
+		options.DataDir = filepath.Join(on.Disk, m.Name)
+		options.ClientHost, options.PeerHost, options.Launcher = on.ClientHost, on.PeerHost, on.launcher()
+	}
+	if c.options.Environment != nil {
+		options.Env = c.options.Environment(options.DataDir)
+	}
+	m.Server = harness.Prepare(program, options)
 	var err error
 	if m.client, err = Dial(m); err != nil {
 		return err
@@ -144,8 +167,8 @@ func Dial(members ...*Member) (*clientv3.Client, error) {
 }
 
 // nameOfOwner finds the member that has opened the connection between these ports.
-func (c *Cluster) nameOfOwner(from, to int) string {
-	socket, err := socketOf(from, to)
+func (c *Cluster) nameOfOwner(from *net.TCPAddr, to int) string {
+	socket, err := socketOf(from.Port, to)
 	if err != nil {
 		return ""
 	}
@@ -154,6 +177,18 @@ func (c *Cluster) nameOfOwner(from, to int) string {
 	c.mu.Unlock()
 	for name, process := range processes {
 		if owns(process, socket) {
+			return name
+		}
+	}
+	return ""
+}
+
+// nameOfMachine finds the member whose machine has this address.
+func (c *Cluster) nameOfMachine(from *net.TCPAddr, _ int) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for name, machine := range c.machines {
+		if machine.PeerHost == from.IP.String() {
 			return name
 		}
 	}
@@ -234,6 +269,9 @@ func (c *Cluster) Close() {
 			m.End(syscall.SIGKILL)
 		}
 		m.door.Shut()
+		if m.Machine != nil {
+			m.Machine.switchOff()
+		}
 	}
 }
 
@@ -341,6 +379,9 @@ func (c *Cluster) Remove(ctx context.Context, through, gone *Member) error {
 			c.Members = append(c.Members[:i:i], c.Members[i+1:]...)
 			break
 		}
+	}
+	if gone.Machine != nil {
+		return errors.Join(gone.Machine.switchOff(), os.Remove(gone.Machine.Disk+".img"))
 	}
 	return os.RemoveAll(gone.DataDir)
 }

@@ -23,6 +23,7 @@ import (
 //	CLUSTER_SEED      a number that decides the faults and what the clients do; a new one by default
 //	CLUSTER_FAULT     only the faults whose names contain this text, such as "storm"
 //	CLUSTER_ETCDS     how many of the three members are a real etcd; 0 by default
+//	CLUSTER_MACHINES  1: each member has a Machine, which has faults too; `tests/interop/run machines` sets it
 func settings(t *testing.T) (duration time.Duration, seed uint64, programs []string) {
 	t.Helper()
 	for i := range int64(3) {
@@ -141,11 +142,16 @@ func TestFaults(t *testing.T) {
 	mode := crash.ModeFromEnvironment(t)
 	c := start(t, Options{
 		Programs:    programs,
+		Machines:    os.Getenv("CLUSTER_MACHINES") == "1",
 		Flags:       []string{"--snapshot-count", "200", "--snapshot-catchup-entries", "20"},
 		Environment: func(dataDir string) []string { return mode.Options(dataDir).Env },
 	})
 	s := &siege{t: t, c: c, mode: mode, load: begin(t, t, c, seed), random: rand.New(rand.NewPCG(seed, 1))}
-	for _, f := range faults {
+	possible := faults
+	if c.options.Machines {
+		possible = slices.Concat(faults, machineFaults)
+	}
+	for _, f := range possible {
 		if strings.Contains(f.name, os.Getenv("CLUSTER_FAULT")) {
 			s.faults = append(s.faults, f)
 		}
@@ -224,6 +230,8 @@ func (s *siege) suffer(f fault, leader bool) {
 	s.awaitService(what)
 	took := time.Since(ended)
 	s.slowest = max(s.slowest, took)
+	ctx, cancel = context.WithTimeout(context.Background(), recovery)
+	defer cancel()
 	next, err := s.c.Leader(ctx)
 	if err != nil {
 		s.t.Fatalf("%s: %v", what, err)

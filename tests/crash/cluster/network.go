@@ -15,11 +15,12 @@ import (
 // The network knows which member has opened a connection, so it can disturb the bytes from one member to another and let those of the
 // other direction pass. Bytes that cannot pass wait, as in a real network, where TCP sends them again later.
 type Network struct {
+	host    string
 	mu      sync.Mutex
 	routes  map[route]Weather
 	changed chan struct{} // closed when routes change
 	pipes   map[net.Conn]struct{}
-	owner   func(from, to int) string
+	owner   func(from *net.TCPAddr, to int) string
 }
 
 // route is one direction between two members, by their names.
@@ -32,9 +33,10 @@ type Weather struct {
 	Loss  float64       // the probability that a piece of data breaks its connection
 }
 
-// NewNetwork makes an undisturbed network. `owner` tells which member has opened the connection between two ports; "" if none has.
-func NewNetwork(owner func(from, to int) string) *Network {
-	return &Network{routes: map[route]Weather{}, changed: make(chan struct{}), pipes: map[net.Conn]struct{}{}, owner: owner}
+// NewNetwork makes an undisturbed network with its ports on `host`. `owner` tells which member has opened a connection to one of them;
+// "" if none has.
+func NewNetwork(host string, owner func(from *net.TCPAddr, to int) string) *Network {
+	return &Network{host: host, routes: map[route]Weather{}, changed: make(chan struct{}), pipes: map[net.Conn]struct{}{}, owner: owner}
 }
 
 // Set the weather of one direction.
@@ -86,9 +88,9 @@ func (n *Network) NewDoor(member, target string) (*Door, error) {
 	if err != nil {
 		return nil, err
 	}
-	door := &Door{Port: port, network: n, member: member, target: target, open: listener}
-	go door.accept(listener)
-	return door, nil
+	listener.Close()
+	door := &Door{Port: port, network: n, member: member, target: target}
+	return door, door.Open()
 }
 
 // Shut makes the port refuse connections, as the port of a dead process does.
@@ -104,7 +106,7 @@ func (d *Door) Open() error {
 	if d.open != nil {
 		return nil
 	}
-	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: d.Port})
+	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.ParseIP(d.network.host), Port: d.Port})
 	if err != nil {
 		return err
 	}
@@ -124,7 +126,7 @@ func (d *Door) accept(listener net.Listener) {
 }
 
 func (d *Door) carry(conn net.Conn) {
-	from := d.network.owner(conn.RemoteAddr().(*net.TCPAddr).Port, d.Port)
+	from := d.network.owner(conn.RemoteAddr().(*net.TCPAddr), d.Port)
 	if from == "" {
 		conn.Close()
 		return

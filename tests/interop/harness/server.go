@@ -10,6 +10,7 @@ package harness
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -20,6 +21,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -66,9 +68,15 @@ type Options struct {
 	Flags            []string // further flags
 	Env              []string // further environment, e.g. LD_PRELOAD=…
 	LogFile          string   // the whole log is appended to this file, unless it is empty
+	ClientHost       string   // the address of the client port; 127.0.0.1 if empty
+	PeerHost         string   // the address of the peer port; 127.0.0.1 if empty
+	Launcher         []string // a command that replaces itself with the server, such as nsenter
 }
 
-// Ports of one member, on 127.0.0.1.
+// Loopback is the address of a server whose Options name no other.
+const Loopback = "127.0.0.1"
+
+// Ports of one member.
 type Ports struct{ Client, Peer int }
 
 // FreePorts picks two ports that nobody uses.
@@ -166,8 +174,8 @@ func Prepare(binary string, options Options) *Server {
 		Binary:    binary,
 		DataDir:   options.DataDir,
 		Ports:     *options.Ports,
-		ClientURL: fmt.Sprintf("http://127.0.0.1:%d", options.Ports.Client),
-		PeerURL:   fmt.Sprintf("http://127.0.0.1:%d", options.Ports.Peer),
+		ClientURL: fmt.Sprintf("http://%s:%d", cmp.Or(options.ClientHost, Loopback), options.Ports.Client),
+		PeerURL:   fmt.Sprintf("http://%s:%d", cmp.Or(options.PeerHost, Loopback), options.Ports.Peer),
 		options:   options,
 	}
 	if s.options.Name == "" {
@@ -186,7 +194,7 @@ func Prepare(binary string, options Options) *Server {
 func (s *Server) LogFile() string { return s.options.LogFile }
 
 // Endpoint is host:port of the client port.
-func (s *Server) Endpoint() string { return fmt.Sprintf("127.0.0.1:%d", s.Ports.Client) }
+func (s *Server) Endpoint() string { return strings.TrimPrefix(s.ClientURL, "http://") }
 
 // Args are the flags of the server, in the order given to it.
 func (s *Server) Args() []string {
@@ -206,7 +214,8 @@ func (s *Server) Start() error { return s.StartThen(func() {}) }
 
 // StartThen is Start, and calls `born` as soon as the process exists. From then on, another goroutine may pause and end it.
 func (s *Server) StartThen(born func()) error {
-	cmd := exec.Command(s.Binary, s.Args()...)
+	words := slices.Concat(s.options.Launcher, []string{s.Binary}, s.Args())
+	cmd := exec.Command(words[0], words[1:]...)
 	for _, variable := range os.Environ() {
 		// etcd reads ETCD_* as flags.
 		if !strings.HasPrefix(variable, "ETCD") {
