@@ -20,6 +20,7 @@
 #include <etcdserverpb/raft_internal.pb.h>
 
 #include "database_position.h"
+#include "apply/applier.h"
 #include "entry_decoder.h"
 #include "errc.h"
 #include "legacy_request.h"
@@ -89,10 +90,7 @@ std::optional<std::string> unknown_request(const raft::Entry& entry, EntryDecode
   if (entry.type == raft::EntryType::kConfChange || entry.data.empty()) return std::nullopt;
   std::optional<std::string> unknown;
   const auto decoded = decoder.decode(entry.data.view(), [&unknown](const etcdserverpb::InternalRaftRequest& r) {
-    if (r.has_put() || r.has_txn() || r.has_delete_range() || r.has_range() || r.has_compaction() || r.has_lease_grant() || r.has_lease_revoke() ||
-        r.has_lease_checkpoint() || r.has_alarm() || r.has_cluster_version_set() || r.has_cluster_member_attr_set() || r.has_downgrade_info_set() || r.has_downgrade_version_test())
-      return;
-    unknown = "a change of users or roles";
+    if (!can_apply(r)) unknown = "a change of users or roles";
   });
   if (decoded) return unknown;
   const auto legacy = read_legacy_request(entry.data.view());

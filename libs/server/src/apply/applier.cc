@@ -50,7 +50,20 @@ std::optional<base::Error> refused_as_last(const ApplyState& state, const Intern
 /// requests pass.
 std::optional<base::Error> refused_by_auth(const ApplyState&, const InternalRaftRequest&) { return std::nullopt; }
 
+/// Members of etcd send even their questions about users and roles through the log. While authentication is off, a login and
+/// AuthDisable change nothing either.
+bool changes_nothing(const InternalRaftRequest& r) {
+  return r.has_auth_status() || r.has_auth_user_get() || r.has_auth_user_list() || r.has_auth_role_get() || r.has_auth_role_list() ||
+         r.has_authenticate() || r.has_auth_disable() || r.has_downgrade_version_test();
+}
+
 }  // namespace
+
+bool can_apply(const InternalRaftRequest& r) {
+  return r.has_put() || r.has_txn() || r.has_delete_range() || r.has_range() || r.has_compaction() || r.has_lease_grant() || r.has_lease_revoke() ||
+         r.has_lease_checkpoint() || r.has_alarm() || r.has_cluster_version_set() || r.has_cluster_member_attr_set() || r.has_downgrade_info_set() ||
+         changes_nothing(r);
+}
 
 bool is_fatal(const base::Error& error) {
   if (error.code == std::errc::io_error) return true;
@@ -120,7 +133,7 @@ Applied Applier::dispatch(const InternalRaftRequest& r, std::uint64_t entry_inde
     apply_downgrade(state_, r.downgrade_info_set());
     return {};
   }
-  if (r.has_downgrade_version_test()) return {};
+  if (changes_nothing(r)) return {};
   return {base::Result<ResponseMessage>(base::Error(Errc::kNotSupportedYet)), false};
 }
 

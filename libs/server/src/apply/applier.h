@@ -8,6 +8,9 @@
 
 namespace etcdpp::server {
 
+/// False for the changes of users and roles, which Applier answers with kNotSupportedYet.
+bool can_apply(const etcdserverpb::InternalRaftRequest& request);
+
 /// Applies a request. It goes through these steps: corrupt, capped, auth, quota, backend.
 ///
 /// Each step may refuse the request, and later steps then do not see it. Only quota lets the request through, and
