@@ -2,6 +2,7 @@
 
 #include <netinet/in.h>
 #include <sys/epoll.h>
+#include <sys/un.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -33,11 +34,26 @@ bool is_own_peer(int fd) {
 }  // namespace
 
 Dial& Dial::start(IoThread& io, std::string host, std::uint16_t port, base::Duration timeout, Done done) {
-  return *new Dial(io, std::move(host), port, timeout, std::move(done));
+  Dial& dial = *new Dial(io, std::move(host), port, timeout, std::move(done));
+  dial.look_up();
+  return dial;
+}
+
+Dial& Dial::start(IoThread& io, const std::string& path, base::Duration timeout, Done done) {
+  Dial& dial = *new Dial(io, path, 0, timeout, std::move(done));
+  sockaddr_un name{};
+  name.sun_family = AF_UNIX;
+  path.copy(name.sun_path, sizeof name.sun_path - 1);
+  SocketAddress& address = dial.addresses_.emplace_back();
+  std::memcpy(&address.storage, &name, address.size = sizeof name);
+  dial.connect_next();
+  return dial;
 }
 
 Dial::Dial(IoThread& io, std::string host, std::uint16_t port, base::Duration timeout, Done done)
-    : io_(io), host_(std::move(host)), port_(port), done_(std::move(done)), due_(io.now() + timeout), limited_(timeout > base::Duration::zero()) {
+    : io_(io), host_(std::move(host)), port_(port), done_(std::move(done)), due_(io.now() + timeout), limited_(timeout > base::Duration::zero()) {}
+
+void Dial::look_up() {
   if (const HostAddresses found = HostLookups::numeric(host_); !found.addresses.empty()) {
     on_addresses(found);
     return;
@@ -58,9 +74,9 @@ void Dial::connect_next() {
   while (!addresses_.empty()) {
     SocketAddress address = addresses_.back();
     addresses_.pop_back();
-    // The port has the same place in both kinds of addresses.
+    // The port has the same place in both kinds of IP addresses.
     static_assert(offsetof(sockaddr_in, sin_port) == offsetof(sockaddr_in6, sin6_port));
-    reinterpret_cast<sockaddr_in&>(address.storage).sin_port = htons(port_);
+    if (address.storage.ss_family != AF_UNIX) reinterpret_cast<sockaddr_in&>(address.storage).sin_port = htons(port_);
     const int fd = ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) {
       why_ = connect_error(errno);
@@ -68,7 +84,8 @@ void Dial::connect_next() {
     }
     stream_ = plain_stream(fd);
     if (::connect(fd, reinterpret_cast<const sockaddr*>(&address.storage), address.size) != 0 && errno != EINPROGRESS) {
-      why_ = connect_error(errno);
+      // A server that ends removes its unix socket.
+      why_ = connect_error(errno == ENOENT ? ECONNREFUSED : errno);
       stream_.reset();
       continue;
     }

@@ -23,6 +23,8 @@ class Dial final : public FdHandler, private Timer, private HostLookups::Waiter 
 
   /// Calls `done` later, once. A `timeout` of 0 means no limit.
   static Dial& start(IoThread& io, std::string host, std::uint16_t port, base::Duration timeout, Done done);
+  /// The same for a unix socket, whose path has at most 107 bytes.
+  static Dial& start(IoThread& io, const std::string& path, base::Duration timeout, Done done);
   /// Ends it without a call of `done`.
   void give_up();
 
@@ -33,6 +35,7 @@ class Dial final : public FdHandler, private Timer, private HostLookups::Waiter 
   void on_ready(std::uint32_t events) override;
   void on_timer() override;
 
+  void look_up();
   /// Begins the connection to the next address. If there is none, the timer ends the dial.
   void connect_next();
   void drop_socket();

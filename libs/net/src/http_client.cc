@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include <etcdpp/net/listener.h>
+
 #include "client_connection.h"
 #include "dial.h"
 #include "host_port.h"
@@ -20,7 +22,7 @@ namespace {
 /// Finds the host and port of "http://host:port". Returns what is wrong, or null.
 const char* parse_server_url(std::string_view url, HostPort& out) {
   static constexpr std::string_view kScheme = "http://";
-  if (!url.starts_with(kScheme)) return "the URL does not begin with http://";
+  if (!url.starts_with(kScheme)) return "the URL does not begin with http:// or unix://";
   url.remove_prefix(kScheme.size());
   if (url.ends_with('/')) url.remove_suffix(1);
   if (const char* wrong = HostPort::parse(url, out)) return wrong;
@@ -40,18 +42,13 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
  public:
   Call(State& state, const std::string& url, OutgoingRequest request, HttpClientHandler& handler)
       : state_(state), handler_(handler), timeouts_(request.timeouts), is_head_(request.method == "HEAD"), streamed_(request.streamed), repeated_(request.once) {
-    HostPort server;
-    const char* wrong = parse_server_url(url, server);
+    const char* wrong = find_server(url);
     if (wrong == nullptr && !is_valid(request)) wrong = "the request has a malformed method, target or header";
     if (wrong != nullptr) {
       failure_ = url + ": " + wrong;
       state_.io.arm(*this, state_.io.now());
       return;
     }
-    host_ = server.host;
-    port_ = server.port;
-    const bool v6 = host_.contains(':');
-    address_ = (v6 ? "[" + host_ + "]:" : host_ + ":") + std::to_string(port_);
     write_head(request);
     if (!request.body.empty()) body_.emplace_back(base::SharedBytes(request.body));
     std::ranges::move(request.shared, std::back_inserter(body_));
@@ -90,8 +87,26 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
   }
 
  private:
+  /// Returns what is wrong with the URL, or null.
+  const char* find_server(const std::string& url) {
+    if (url.starts_with("unix://")) {
+      const auto socket = ListenUrl::parse(url);
+      if (!socket) return "the path of a unix socket must have 1 to 107 bytes";
+      socket_path_ = socket->host;
+      address_ = url;
+      return nullptr;
+    }
+    HostPort server;
+    if (const char* wrong = parse_server_url(url, server)) return wrong;
+    host_ = server.host;
+    port_ = server.port;
+    const bool v6 = host_.contains(':');
+    address_ = (v6 ? "[" + host_ + "]:" : host_ + ":") + std::to_string(port_);
+    return nullptr;
+  }
+
   void write_head(const OutgoingRequest& request) {
-    head_ = request.method + " " + request.target + " HTTP/1.1\r\nHost: " + address_ + "\r\n";
+    head_ = request.method + " " + request.target + " HTTP/1.1\r\nHost: " + (socket_path_.empty() ? address_ : "localhost") + "\r\n";
     for (const auto& [name, value] : request.headers) head_.append(name).append(": ").append(value).append("\r\n");
     std::size_t length = request.body.size();
     for (const SharedPiece& piece : request.shared) length += piece.size();
@@ -104,11 +119,12 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
   }
 
   void dial() {
-    dial_ = &Dial::start(state_.io, host_, port_, timeouts_.connect, [this](std::unique_ptr<ByteStream> stream, const std::string& why) {
+    const auto done = [this](std::unique_ptr<ByteStream> stream, const std::string& why) {
       dial_ = nullptr;
       if (!stream) return fail(why);
       use(*new ClientConnection(state_.io, state_.pool, address_, std::move(stream)));
-    });
+    };
+    dial_ = socket_path_.empty() ? &Dial::start(state_.io, host_, port_, timeouts_.connect, done) : &Dial::start(state_.io, socket_path_, timeouts_.connect, done);
   }
 
   void use(ClientConnection& connection) {
@@ -163,6 +179,7 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
   const ClientTimeouts timeouts_;
   const bool is_head_;
   const bool streamed_;
+  std::string socket_path_;  // empty if the server has a host and a port
   std::string host_;
   std::uint16_t port_ = 0;
   std::string address_;             // the host and the port

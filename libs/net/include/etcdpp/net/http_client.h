@@ -94,7 +94,7 @@ class HttpClient {
   explicit HttpClient(IoThread& thread);
   ~HttpClient();
 
-  /// `url` is "http://host:port". The host may be a name, which is looked up without blocking the thread. A bad URL or header
+  /// `url` is "http://host:port" or "unix://path". The host may be a name, which is looked up without blocking the thread. A bad URL or header
   /// is told to on_failed(), too.
   std::unique_ptr<HttpClientCall> send(const std::string& url, OutgoingRequest request, HttpClientHandler& handler);
 
