@@ -36,7 +36,7 @@ TEST_CASE("replacement: a held View stays readable without its store, and everyt
   const std::weak_ptr<const backend::Database> database = r.old.backend->database();
   std::weak_ptr<const TreeIndex> discarded;
   int discards = 0;
-  r.old.views->discard_with([&](std::shared_ptr<const TreeIndex> index) {
+  r.old.views->discard_with([&](std::shared_ptr<const void> index) {
     discarded = index;
     ++discards;
   });

@@ -3,6 +3,7 @@
 #include <bit>
 #include <cstring>
 #include <new>
+#include <span>
 
 #include <etcdpp/base/assert.h>
 
@@ -29,19 +30,22 @@ TreeIndex::TreeIndex(TreeIndex&& other) noexcept
     : memory_(std::move(other.memory_)),
       root_(std::exchange(other.root_, nullptr)),
       batch_(other.batch_),
-      garbage_(std::move(other.garbage_)) {}
+      garbage_(std::move(other.garbage_)),
+      postponed_(std::move(other.postponed_)) {}
 
 TreeIndex& TreeIndex::operator=(TreeIndex&& other) noexcept {
   std::swap(memory_, other.memory_);
   std::swap(root_, other.root_);
   std::swap(batch_, other.batch_);
   std::swap(garbage_, other.garbage_);
+  std::swap(postponed_, other.postponed_);
   return *this;
 }
 
 TreeIndex::~TreeIndex() {
   if (!root_) return;
   reclaim(std::move(garbage_));
+  release(postponed_, postponed_.pieces_.size());
   free_tree(root_);
 }
 
@@ -72,7 +76,16 @@ TreeIndex::Published TreeIndex::publish() {
 }
 
 void TreeIndex::reclaim(Garbage garbage) {
-  for (const auto& piece : garbage.pieces_) memory_->release(piece.memory, piece.bytes);
+  if (garbage.pieces_.size() > kReclaimedAtOnce) std::swap(garbage, postponed_);
+  release(garbage, garbage.pieces_.size());
+  release(postponed_, std::min(postponed_.pieces_.size(), kReclaimedAtOnce));
+}
+
+void TreeIndex::release(Garbage& garbage, std::size_t pieces) {
+  const std::size_t kept = garbage.pieces_.size() - pieces;
+  for (const auto& piece : std::span(garbage.pieces_).subspan(kept)) memory_->release(piece.memory, piece.bytes);
+  if (kept == 0) garbage = {};
+  else garbage.pieces_.resize(kept);
 }
 
 void TreeIndex::retire(void* memory, std::size_t bytes, std::uint64_t made_in) {

@@ -156,6 +156,21 @@ TEST_CASE("index: a published root never changes") {
   index.reclaim(std::move(third.garbage));
 }
 
+TEST_CASE("index: the garbage of a very large batch is released in slices") {
+  // The memory of keys of this size goes back to the system, so memory_bytes() shows each slice.
+  constexpr std::size_t kKeys = TreeIndex::kReclaimedAtOnce + 5'000, kKeyBytes = 2'100;
+  const auto key = [](std::int64_t i) { return std::to_string(i) + std::string(kKeyBytes, 'k'); };
+  TreeIndex index;
+  for (std::int64_t i = 0; i < std::int64_t{kKeys}; ++i) index.put(key(i), {2, i}, 7);
+  index.reclaim(index.publish().garbage);
+  for (std::int64_t i = 0; i < std::int64_t{kKeys}; ++i) index.tombstone(key(i), {3, i}, 7);
+  const std::size_t before = index.memory_bytes();
+  index.reclaim(index.publish().garbage);
+  CHECK(before - index.memory_bytes() < kKeys * kKeyBytes);
+  index.reclaim({});
+  CHECK(before - index.memory_bytes() >= kKeys * kKeyBytes);
+}
+
 TEST_CASE("index: restore begins a key with what its first row says") {
   TreeIndex index;
   index.restore("a", {.revision = {7, 0}, .create_revision = 3, .version = 5, .row_bytes = 1});

@@ -51,6 +51,15 @@ void Views::Published::release_oldest() {
   views.pop_front();
 }
 
+void Views::discard_large_buffers(View& unread) {
+  constexpr std::size_t kManyRows = 100'000;
+  const auto discard_if_large = [this](std::shared_ptr<const backend::WriteBuffer>& buffer) {
+    if (discard_ && buffer.use_count() == 1 && buffer->rows() > kManyRows) discard_(std::move(buffer));
+  };
+  std::ranges::for_each(unread.buffers.frozen, discard_if_large);
+  discard_if_large(unread.buffers.active);
+}
+
 // Only the newest View gets new readers, apart from copies that an existing reader makes. An older View without readers
 // therefore stays without. But still older Views may use its garbage, so the oldest is released first, and the first
 // one with a reader ends the loop.
@@ -58,7 +67,10 @@ void Views::reclaim() {
   while (!published_.empty()) {
     Published& oldest = published_.front();
     const std::size_t kept = published_.size() == 1 ? 1 : 0;
-    while (oldest.views.size() > kept && oldest.views.front()->readers.load(std::memory_order_acquire) == 0) oldest.release_oldest();
+    while (oldest.views.size() > kept && oldest.views.front()->readers.load(std::memory_order_acquire) == 0) {
+      discard_large_buffers(oldest.views.front()->view);
+      oldest.release_oldest();
+    }
     if (!oldest.views.empty()) return;
     std::shared_ptr<const TreeIndex> unread = std::move(oldest.index);
     published_.pop_front();

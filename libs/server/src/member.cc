@@ -105,6 +105,7 @@ base::Result<> Member::assemble(Bootstrapped boot) {
   mvcc::Store& store = state->store;
   const std::uint64_t applied = state->opened_index();
   views_.pins().on_let_go([this] { options_.wake_core(); });
+  views_.discard_with([this](std::shared_ptr<const void> large) { dispose(std::move(large)); });
   use(state);
   store.publish(applied);
   event_log_->reset(store.revision());
@@ -273,7 +274,7 @@ void Member::assemble_snapshot_installer() {
   });
 }
 
-void Member::dispose(std::shared_ptr<void> large) {
+void Member::dispose(std::shared_ptr<const void> large) {
   if (options_.run_slowly) options_.run_slowly([large = std::move(large)] {});
 }
 

@@ -179,7 +179,7 @@ class Member final {
   void assemble_primary_lessor();
   void assemble_snapshot_installer();
   /// Destroys something large where nobody waits for it.
-  void dispose(std::shared_ptr<void> large);
+  void dispose(std::shared_ptr<const void> large);
   /// Makes `state` the present one, and returns the old one.
   std::shared_ptr<AppliedState> use(std::shared_ptr<AppliedState> state);
   void snapshot_if_due();

@@ -254,7 +254,11 @@ class TreeIndex {
   };
   Published publish();
   /// Releases memory. No root may be in use that is older than the publish() which returned it.
+  ///
+  /// The garbage of a very large batch is released in slices, one in each of the next calls, because the caller may be a thread that
+  /// clients wait for. At most one batch is postponed in this way.
   void reclaim(Garbage garbage);
+  static constexpr std::size_t kReclaimedAtOnce = 32'768;
 
   /// The memory that nodes and keys take from the system.
   std::size_t memory_bytes() const;
@@ -273,12 +277,14 @@ class TreeIndex {
   IndexNode* compact_node(IndexNode* node, Compaction& pass, bool bounded, bool& changed);
   IndexNode* compact_leaf(IndexNode* node, Compaction& pass, bool bounded, bool& changed);
   void retire(void* memory, std::size_t bytes, std::uint64_t made_in);
+  void release(Garbage& garbage, std::size_t pieces);
   void free_tree(IndexNode* node);
 
   std::unique_ptr<IndexMemory> memory_;
   IndexNode* root_ = nullptr;
   std::uint64_t batch_ = 1;
   Garbage garbage_;
+  Garbage postponed_;  // no root refers to it any more
 };
 
 }  // namespace etcdpp::mvcc

@@ -117,11 +117,13 @@ class Views {
   std::size_t held() const;
   /// Whether there are still readers of a store that was replaced. Call reclaim() from time to time until it is false.
   bool holds_replaced() const { return published_.size() > 1; }
-  /// `discard` gets the index of a replaced store after its last reader. To free a large index takes a second, so this
-  /// should happen in a thread that may be slow. Without it, the apply loop does it.
-  void discard_with(std::function<void(std::shared_ptr<const TreeIndex>)> discard) { discard_ = std::move(discard); }
+  /// `discard` gets the index of a replaced store, or a very large write buffer, after its last reader. To free one
+  /// takes up to a second, so this should happen in a thread that may be slow. Without it, the apply loop does it.
+  void discard_with(std::function<void(std::shared_ptr<const void>)> discard) { discard_ = std::move(discard); }
 
  private:
+  void discard_large_buffers(View& unread);
+
   /// The Views of one store, the oldest first, and the index to which they refer.
   struct Published {
     std::shared_ptr<TreeIndex> index;
@@ -134,7 +136,7 @@ class Views {
   std::atomic<std::uint64_t> stores_{0};
   // For the apply loop. The last one is the present store.
   std::deque<Published> published_;
-  std::function<void(std::shared_ptr<const TreeIndex>)> discard_;
+  std::function<void(std::shared_ptr<const void>)> discard_;
 
   mutable std::mutex mutex_;
   HeldView* current_ ETCDPP_GUARDED_BY(mutex_) = nullptr;
