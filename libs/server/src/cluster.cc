@@ -6,6 +6,7 @@
 
 #include "apply_loop.h"
 #include "raft_loop.h"
+#include "task_loop.h"
 
 namespace etcdpp::server {
 
@@ -18,6 +19,14 @@ void Cluster::raft_status(std::function<void(raft::Status)> reply) const {
 
 void Cluster::move_leader(raft::NodeId to, base::Instant deadline, Done<void> done) const {
   parts_.raft.move_leader(to, deadline, std::move(done));
+  parts_.wake_core();
+}
+
+void Cluster::retry_later(net::Executor& home, net::Task task) const {
+  static constexpr base::Duration kPause = std::chrono::milliseconds(20);
+  parts_.tasks.post([&tasks = parts_.tasks, &home, task = std::move(task)]() mutable {
+    tasks.run_later(kPause, [&home, task = std::move(task)]() mutable { home.post(std::move(task)); });
+  });
   parts_.wake_core();
 }
 

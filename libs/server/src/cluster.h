@@ -15,6 +15,7 @@ namespace etcdpp::server {
 
 class ApplyLoop;
 class RaftLoop;
+class TaskLoop;
 
 /// The cluster, as the services of one member see it: whom it consists of, who leads, and how to get its consent to a
 /// write or to a linearizable read.
@@ -28,6 +29,7 @@ class Cluster {
     ReadIndexer& read_indexer;
     RaftLoop& raft;
     const ApplyLoop& apply;
+    TaskLoop& tasks;
     const std::function<void()>& wake_core;
   };
   explicit Cluster(const Parts& parts) : parts_(parts) {}
@@ -41,6 +43,11 @@ class Cluster {
 
   /// See RaftLoop::move_leader(). `done` runs in the thread of the raft loop.
   void move_leader(raft::NodeId to, base::Instant deadline, Done<void> done) const;
+
+  /// Runs `task` in `home` after one of the next ticks. A request that has not reached a leader uses this to try again.
+  void retry_later(net::Executor& home, net::Task task) const;
+  /// The I/O threads of clients run the loops after each turn. Any other thread calls this after a proposal or a read.
+  void wake_core() const { parts_.wake_core(); }
 
   /// Brings writes into the log.
   Proposer& proposer() const { return parts_.proposer; }

@@ -166,7 +166,7 @@ base::Result<> Member::assemble(Bootstrapped boot) {
             const bool led = state_.is_leader() || !state_.has_leader();
             const base::Duration pause = kRemovalPause + (led ? 2 * options_.config.election_timeout : base::Duration{});
             tasks_.post([this, pause] {
-              run_later(pause, [this] {
+              tasks_.run_later(pause, [this] {
                 if (options_.on_removed) options_.on_removed();
               });
             });
@@ -262,7 +262,7 @@ void Member::assemble_snapshot_installer() {
           },
       .retry_later =
           [this](std::move_only_function<void()> what) {
-            tasks_.post([this, what = std::move(what)]() mutable { run_later(kRetryPause, std::move(what)); });
+            tasks_.post([this, what = std::move(what)]() mutable { tasks_.run_later(kRetryPause, std::move(what)); });
             options_.wake_core();
           },
       .install =
@@ -366,14 +366,9 @@ void Member::tick() {
   apply_loop_->post([now](ApplyLoop& loop) { loop.end_late_waits(now); });
 }
 
-void Member::run_later(base::Duration pause, std::move_only_function<void()> what) { later_.emplace(options_.clock.now() + pause, std::move(what)); }
-
 void Member::run_due(base::Instant now) {
   last_turn_.store(now.time_since_epoch().count(), std::memory_order_relaxed);
-  while (!later_.empty() && later_.begin()->first <= now) {
-    auto due = later_.extract(later_.begin());
-    due.mapped()();
-  }
+  tasks_.run_due(now);
   end_proposals(now);
   primary_lessor_->tick(now);
   if (now >= next_version_look_) look_at_versions();
@@ -391,7 +386,7 @@ void Member::end_proposals(base::Instant latest) {
 
 void Member::answer_lost_proposals() {
   const base::Instant lost(base::Duration(state_.leader_lost_at.load(std::memory_order_relaxed)));
-  if (lost != base::Instant{}) run_later(kLostPause, [this, latest = lost + options_.config.request_timeout()] { end_proposals(latest); });
+  if (lost != base::Instant{}) tasks_.run_later(kLostPause, [this, latest = lost + options_.config.request_timeout()] { end_proposals(latest); });
 }
 
 void Member::compact_history() {
@@ -483,7 +478,7 @@ void Member::publish_attributes() {
         if (!applied) {
           options_.logger.warn("failed to publish local member to cluster through raft", {{"error", applied.error().message()}});
           publishing_ = false;
-          if (applied.error().code != Errc::kStopped) run_later(kRetryPause, [this] { publish_attributes(); });
+          if (applied.error().code != Errc::kStopped) tasks_.run_later(kRetryPause, [this] { publish_attributes(); });
           return;
         }
         options_.logger.info("published local member to cluster through raft",

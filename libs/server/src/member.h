@@ -2,7 +2,6 @@
 
 #include <atomic>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 
@@ -127,7 +126,7 @@ class Member final {
 
   /// What services get. None of them knows the member itself.
   Basics basics() { return {options_.config, options_.clock, options_.logger, *metrics_, failure_}; }
-  Cluster cluster() { return Cluster({state_, *proposer_, *read_indexer_, *raft_loop_, *apply_loop_, options_.wake_core}); }
+  Cluster cluster() { return Cluster({state_, *proposer_, *read_indexer_, *raft_loop_, *apply_loop_, tasks_, options_.wake_core}); }
   Storage storage() { return Storage({views_, *event_log_, comparisons_, quota_, present_, *apply_loop_, *wal_loop_, options_.wake_core}); }
   Lessors lessors() { return Lessors({tasks_, *primary_lessor_, lessor_, peers(), options_.wake_core}); }
 
@@ -171,9 +170,6 @@ class Member final {
   void follow_cluster_version();
   /// What is due at a tick. `now` is the time of the tick.
   void run_due(base::Instant now);
-  /// Runs `what` in the task loop at the first tick after `pause`. Call it only in the task loop. After stop() there are no
-  /// ticks, so nothing of this delays close().
-  void run_later(base::Duration pause, std::move_only_function<void()> what);
   void compact_history();
   void watch_commits(base::Instant now);
   void assemble_primary_lessor();
@@ -228,7 +224,6 @@ class Member final {
   std::unique_ptr<AutoCompactor> auto_compactor_;  // null if --auto-compaction-retention is 0
   std::uint64_t watched_index_ = 0;                // this index was applied at watched_since_, and is not committed yet
   base::Instant watched_since_{};
-  std::multimap<base::Instant, std::move_only_function<void()>> later_;
   base::Instant next_version_look_{};
   bool publishing_ = false;  // our attributes are proposed, or will be
 };

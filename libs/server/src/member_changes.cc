@@ -117,9 +117,10 @@ void MemberChanges::promote(raft::NodeId id, net::Executor& home, Done<void> don
   cluster_.raft_status([this, id, &home, done = std::make_shared<Done<void>>(std::move(counted))](const raft::Status& status) {
     const base::Result<> learner = check_learner(status, id);
     home.post([this, id, &home, done, learner] {
-      if (!learner) return (*done)(learner.error());
+      if (!learner && learner.error().code != Errc::kLearnerNotReady) return (*done)(learner.error());
       const auto facts = cluster_.facts();
       if (const auto allowed = facts->membership.validate_promote(id); !allowed) return (*done)(allowed.error());
+      if (!learner) return (*done)(learner.error());
       if (basics_.config.strict_reconfig_check)
         if (const auto allowed = may_promote(facts->membership); !allowed) return (*done)(allowed.error());
       raft::ConfChange change;
@@ -127,11 +128,28 @@ void MemberChanges::promote(raft::NodeId id, net::Executor& home, Done<void> don
       change.node_id = id;
       change.context = promotion_json(id);
       propose(std::move(change), home, std::move(*done));
+      cluster_.wake_core();
     });
   });
 }
 
 void MemberChanges::promote_at_leader(raft::NodeId id, net::Executor& home, Done<void> done) const {
+  // The leader's answer would not tell this reason.
+  if (basics_.config.strict_reconfig_check && !cluster_.state().is_leader())
+    if (const auto allowed = may_promote(cluster_.facts()->membership); !allowed) return done(allowed.error());
+  promote_until(basics_.clock.now() + basics_.config.request_timeout(), id, home, std::move(done));
+}
+
+void MemberChanges::promote_until(base::Instant deadline, raft::NodeId id, net::Executor& home, Done<void> done) const {
+  promote_once(id, home, [this, deadline, id, &home, done = std::move(done)](base::Result<> outcome) mutable {
+    const std::error_code code = outcome ? std::error_code() : outcome.error().code;
+    const bool undecided = code == Errc::kNoLeader || code == Errc::kNotLeader || code == Errc::kTimeout;
+    if (!undecided || basics_.clock.now() >= deadline) return done(std::move(outcome));
+    cluster_.retry_later(home, [this, deadline, id, &home, done = std::move(done)]() mutable { promote_until(deadline, id, home, std::move(done)); });
+  });
+}
+
+void MemberChanges::promote_once(raft::NodeId id, net::Executor& home, Done<void> done) const {
   const raft::NodeId leader = cluster_.state().leader;
   if (leader == cluster_.state().member_id) return promote(id, home, std::move(done));
   if (leader == raft::kNone || !network_) return done(base::Error(Errc::kNoLeader));

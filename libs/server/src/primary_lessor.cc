@@ -49,14 +49,9 @@ void PrimaryLessor::tick(base::Instant now) {
     if (renewal.deadline > now) renew(std::move(renewal));
     else renewal.done(base::Error(ports_.member.has_leader() ? Errc::kTimeout : Errc::kNoLeader));
   }
-  for (std::size_t i = 0; i < waiting_for_primary_.size();) {
-    if (waiting_for_primary_[i].deadline > now) {
-      ++i;
-      continue;
-    }
-    auto then = std::move(waiting_for_primary_[i].then);
-    waiting_for_primary_.erase(waiting_for_primary_.begin() + static_cast<std::ptrdiff_t>(i));
-    then(base::Error(ports_.member.has_leader() ? Errc::kTimeout : Errc::kNoLeader));
+  for (Waiting& waiting : std::exchange(waiting_for_primary_, {})) {
+    if (waiting.deadline > now) wait_for_primary(std::move(waiting));
+    else waiting.then(base::Error(ports_.member.has_leader() ? Errc::kTimeout : Errc::kNoLeader));
   }
   if (!ports_.lessor->primary()) return;
   propose_due();
@@ -165,16 +160,17 @@ base::Result<etcdserverpb::LeaseTimeToLiveResponse> PrimaryLessor::time_to_live(
 }
 
 void PrimaryLessor::when_primary(std::move_only_function<void(base::Result<>)> then) {
-  wait_for_primary([this, then = std::move(then)](base::Result<> primary) mutable {
+  auto wait_for_apply = [this, then = std::move(then)](base::Result<> primary) mutable {
     if (!primary) return then(std::move(primary));
     ports_.when_applied(std::move(then));
-  });
+  };
+  wait_for_primary({ports_.clock.now() + options_.request_timeout, std::move(wait_for_apply)});
 }
 
-void PrimaryLessor::wait_for_primary(std::move_only_function<void(base::Result<>)> then) {
-  if (ports_.lessor->primary()) return then({});
-  if (ports_.member.has_leader() && !ports_.member.is_leader()) return then(base::Error(lease::Errc::kNotPrimary));
-  waiting_for_primary_.push_back({ports_.clock.now() + options_.request_timeout, std::move(then)});
+void PrimaryLessor::wait_for_primary(Waiting waiting) {
+  if (ports_.lessor->primary()) return waiting.then({});
+  if (ports_.member.has_leader() && !ports_.member.is_leader()) return waiting.then(base::Error(lease::Errc::kNotPrimary));
+  waiting_for_primary_.push_back(std::move(waiting));
 }
 
 // The following functions are about expired leases and checkpoints.

@@ -111,7 +111,7 @@ class PrimaryLessor {
   void confirm_leadership();
   void clear_checkpoint(Renewal renewal);
   void send_on(Renewal renewal);
-  void wait_for_primary(std::move_only_function<void(base::Result<>)> then);
+  void wait_for_primary(Waiting waiting);
   void propose_due();
   void propose_revocations();
   void propose_checkpoints();

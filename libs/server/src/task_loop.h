@@ -1,6 +1,7 @@
 #pragma once
 
 #include <limits>
+#include <map>
 #include <vector>
 
 #include <etcdpp/base/clock.h>
@@ -35,6 +36,13 @@ class TaskLoop final : public net::Executor {
   }
   bool idle() const { return mailbox_.empty(); }
 
+  /// For tasks: runs `task` at the first tick after `pause`. A member that stops has no ticks, so nothing of this delays its end.
+  void run_later(base::Duration pause, net::Task task) { later_.emplace(clock_.now() + pause, std::move(task)); }
+  /// The task of a tick calls this.
+  void run_due(base::Instant tick) {
+    while (!later_.empty() && later_.begin()->first <= tick) later_.extract(later_.begin()).mapped()();
+  }
+
   /// For tasks: these answers are sent at the end of the step.
   AnswerBatch& answers() { return answers_; }
 
@@ -42,6 +50,7 @@ class TaskLoop final : public net::Executor {
   const base::Clock& clock_;
   base::Mailbox<net::Task> mailbox_{std::numeric_limits<std::size_t>::max()};
   std::vector<net::Task> taken_;
+  std::multimap<base::Instant, net::Task> later_;
   AnswerBatch answers_;
 };
 

@@ -96,7 +96,7 @@ class PeerEndpoints : public std::enable_shared_from_this<PeerEndpoints> {
         request.leasetimetoliverequest(), [self = shared_from_this(), shared = share(std::move(exchange))](base::Result<etcdserverpb::LeaseTimeToLiveResponse> lease) {
           home_of(shared).post([self, shared, lease = std::move(lease)]() mutable {
             if (!lease) return self->answer_lease_error(**shared, lease.error());
-            if (lease->ttl() < 0) return self->answer_lease_error(**shared, base::Error(lease::Errc::kNotFound));
+            if (lease->grantedttl() == 0) return self->answer_lease_error(**shared, base::Error(lease::Errc::kNotFound));
             leasepb::LeaseInternalResponse response;
             *response.mutable_leasetimetoliveresponse() = *std::move(lease);
             response.mutable_leasetimetoliveresponse()->mutable_header();
@@ -116,6 +116,7 @@ class PeerEndpoints : public std::enable_shared_from_this<PeerEndpoints> {
           self->respond(*exchange, std::move(response));
         },
         home, basics_.clock.now() + basics_.config.request_timeout());
+    member_.wake_core();
   }
 
   /// For StateWatch. etcd has no such path.

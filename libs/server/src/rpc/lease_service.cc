@@ -121,20 +121,27 @@ void LeaseService::revoke(net::CallRef call, std::string_view message) {
 void LeaseService::time_to_live(net::CallRef call, std::string_view message) {
   etcdserverpb::LeaseTimeToLiveRequest request;
   if (!parse_request(request, message, *call)) return;
-  lessors_.post([this, call = std::move(call), request]() mutable {
-    lessors_.primary().when_primary([this, call = std::move(call), request](const base::Result<>& primary) mutable {
-      answer_time_to_live(std::move(call), request, primary);
+  find_leader({std::move(call), std::move(request), basics_.clock.now() + basics_.config.request_timeout()});
+}
+
+void LeaseService::find_leader(TimeToLive asked) {
+  lessors_.post([this, asked = std::move(asked)]() mutable {
+    lessors_.primary().when_primary([this, asked = std::move(asked)](const base::Result<>& primary) mutable {
+      if (!primary && primary.error().code == lease::Errc::kNotPrimary) return ask_leader(std::move(asked));
+      answer_time_to_live(std::move(asked.call), asked.request, primary);
     });
   });
 }
 
+void LeaseService::ask_leader(TimeToLive asked) {
+  const etcdserverpb::LeaseTimeToLiveRequest request = asked.request;
+  lessors_.peers().time_to_live(cluster_.state().leader, request, [this, asked = std::move(asked)](base::Result<etcdserverpb::LeaseTimeToLiveResponse> response) mutable {
+    net::Executor& home = asked.call->executor();
+    home.post([this, asked = std::move(asked), response = std::move(response)]() mutable { answer_for_leader(std::move(asked), std::move(response)); });
+  });
+}
+
 void LeaseService::answer_time_to_live(net::CallRef call, const etcdserverpb::LeaseTimeToLiveRequest& request, const base::Result<>& primary) {
-  if (!primary && primary.error().code == lease::Errc::kNotPrimary) {
-    const auto shared = std::make_shared<net::CallRef>(std::move(call));
-    return lessors_.peers().time_to_live(cluster_.state().leader, request, [this, shared](base::Result<etcdserverpb::LeaseTimeToLiveResponse> response) {
-      (*shared)->executor().post([this, shared, response = std::move(response)]() mutable { answer_for_leader(std::move(*shared), std::move(response)); });
-    });
-  }
   auto response = primary ? lessors_.primary().time_to_live(request.id()) : primary.error();
   if (response) response->mutable_header()->set_revision(storage_.views().revision());
   if (response && response->ttl() >= 0 && request.keys()) {
@@ -149,12 +156,16 @@ void LeaseService::answer_time_to_live(net::CallRef call, const etcdserverpb::Le
   });
 }
 
-void LeaseService::answer_for_leader(net::CallRef call, base::Result<etcdserverpb::LeaseTimeToLiveResponse> response) {
-  if (call->done()) return;
-  // Without an answer, the leader has changed or cannot be reached. The client asks again.
-  if (!response) return refuse(*call, base::Error(Errc::kLeaderChanged));
-  *response->mutable_header() = header(storage_.views().revision());
-  reply(*call, *response);
+void LeaseService::answer_for_leader(TimeToLive asked, base::Result<etcdserverpb::LeaseTimeToLiveResponse> response) {
+  net::GrpcCall& call = *asked.call;
+  if (call.done()) return;
+  if (response) {
+    *response->mutable_header() = header(storage_.views().revision());
+    return reply(call, *response);
+  }
+  // The leader has changed or cannot be reached.
+  if (basics_.clock.now() >= asked.deadline) return refuse(call, base::Error(Errc::kTimeout));
+  cluster_.retry_later(call.executor(), [this, asked = std::move(asked)]() mutable { find_leader(std::move(asked)); });
 }
 
 void LeaseService::leases(net::CallRef call, std::string_view message) {

@@ -16,11 +16,20 @@ class LeaseService : public Service {
 
  private:
   friend class KeepAliveStream;
+  /// A call of LeaseTimeToLive. It is tried with one leader after the other until its deadline.
+  struct TimeToLive {
+    net::CallRef call;
+    etcdserverpb::LeaseTimeToLiveRequest request;
+    base::Instant deadline;
+  };
+
   void grant(net::CallRef call, std::string_view message);
   void revoke(net::CallRef call, std::string_view message);
   void time_to_live(net::CallRef call, std::string_view message);
+  void find_leader(TimeToLive asked);
+  void ask_leader(TimeToLive asked);
   void answer_time_to_live(net::CallRef call, const etcdserverpb::LeaseTimeToLiveRequest& request, const base::Result<>& primary);
-  void answer_for_leader(net::CallRef call, base::Result<etcdserverpb::LeaseTimeToLiveResponse> response);
+  void answer_for_leader(TimeToLive asked, base::Result<etcdserverpb::LeaseTimeToLiveResponse> response);
   void leases(net::CallRef call, std::string_view message);
 
   const Storage storage_;
