@@ -1,7 +1,9 @@
 #pragma once
 
+#include <optional>
 #include <vector>
 
+#include <etcdpp/base/clock.h>
 #include <etcdpp/lease/errc.h>
 #include <etcdpp/lease/lease_row.h>
 #include <etcdpp/raft/types.h>
@@ -38,6 +40,9 @@ class Peers {
   /// Asks all other members for their versions (GET /version). `done` gets an element for each, which is empty if it did not
   /// answer.
   virtual void versions(std::vector<raft::NodeId> members, Done<MemberVersions> done) = 0;
+  /// Since when messages have passed between this member and the other. Empty while they do not. In a network without
+  /// connections, they have always passed.
+  virtual std::optional<base::Instant> active_since(raft::NodeId) const { return base::Instant{}; }
 };
 
 /// For a cluster of one member. Raft creates messages only for members of its configuration, so there are none.

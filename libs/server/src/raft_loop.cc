@@ -191,9 +191,11 @@ void RaftLoop::move_leader(raft::NodeId to, base::Instant deadline, Done<void> d
     if (raw.soft_state().role != raft::Role::kLeader) return done(base::Error(Errc::kNotLeader));
     const raft::Status status = raw.status();
     const raft::ProgressStatus* successor = nullptr;
+    // Raft clears recent_active once per election timeout, so a member without it may be well.
+    const auto rank = [](const raft::ProgressStatus& member) { return std::pair(member.recent_active, member.match); };
     for (const raft::ProgressStatus& member : status.progress) {
-      const bool fits = to == raft::kNone ? member.id != status.id && member.recent_active : member.id == to;
-      if (fits && !member.is_learner && (!successor || member.match > successor->match)) successor = &member;
+      const bool fits = to == raft::kNone ? member.id != status.id && ports_.peers.active_since(member.id) : member.id == to;
+      if (fits && !member.is_learner && (!successor || rank(member) > rank(*successor))) successor = &member;
     }
     if (!successor) return done(base::Error(Errc::kBadTransferee));
     if (successor->id == status.id) return done({});

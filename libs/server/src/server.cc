@@ -47,6 +47,9 @@ namespace {
 /// The time for open calls to finish when the server stops.
 constexpr base::Duration kDrainTime = std::chrono::seconds(1);
 
+/// After a leader has handed over, the proposals that followers had sent to it arrive within this time. It passes them on.
+constexpr base::Duration kPassOnTime = std::chrono::milliseconds(100);
+
 /// If a client takes nothing of its response for this long, the call ends. Until then, it may delay a compaction.
 constexpr base::Duration kNoProgress = std::chrono::seconds(30);
 
@@ -244,9 +247,12 @@ void Server::Running::turn_away() {
 
 void Server::Running::hand_over() {
   if (!member_ || !threads_ || !member_->state().is_leader()) return;
+  if (member_->facts()->membership.is_last_voter(member_->state().member_id)) return logger_.info("skipped leadership transfer for single voting member cluster");
   const auto over = std::make_shared<std::promise<void>>();
+  const std::future<void> moved = over->get_future();
   member_->cluster().move_leader(raft::kNone, member_->clock().now() + config_.election_timeout, [over](const base::Result<>&) { over->set_value(); });
-  over->get_future().wait_for(config_.election_timeout);
+  moved.wait_for(config_.election_timeout);
+  std::this_thread::sleep_for(kPassOnTime);
 }
 
 void Server::Running::serve() {

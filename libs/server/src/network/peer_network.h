@@ -71,8 +71,6 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
 
   /// Members that this one knows before it has applied the entries that add them.
   void add_members(const std::vector<wal::MemberRecord>& members);
-  /// Since when messages have passed between this member and the other. Empty while they do not.
-  std::optional<base::Instant> active_since(raft::NodeId id) const;
   /// Asks a member something over its peer port. `done` runs in the thread of this network.
   void ask(raft::NodeId id, net::OutgoingRequest request, base::Duration patience, Done<PeerAnswer> done);
   /// Sends the same request to all other members. `then` gets the answers that came in time, in the thread of this network,
@@ -86,6 +84,7 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   void renew_lease(raft::NodeId leader, lease::LeaseId id, Done<std::int64_t> done) override;
   void time_to_live(raft::NodeId leader, const etcdserverpb::LeaseTimeToLiveRequest& request, Done<etcdserverpb::LeaseTimeToLiveResponse> done) override;
   void versions(std::vector<raft::NodeId> members, Done<MemberVersions> done) override;
+  std::optional<base::Instant> active_since(raft::NodeId id) const override;
 
  private:
   base::Result<> receive(raft::Message message) override;
