@@ -379,9 +379,18 @@ void Member::run_due(base::Instant now) {
 void Member::end_proposals(base::Instant latest) {
   for (Waiter& waiter : waiters_.take_expired(latest)) {
     state_.proposals_failed.fetch_add(1, std::memory_order_relaxed);
-    const base::Error why = proposer_->timeout_error(waiter.deadline - options_.config.request_timeout());
+    const base::Error why = timeout_error(waiter.deadline - options_.config.request_timeout());
     tasks_.answers().answer(std::move(waiter), why);
   }
+}
+
+base::Error Member::timeout_error(base::Instant begin) {
+  if (base::Instant(base::Duration(state_.leader_lost_at.load(std::memory_order_relaxed))) >= begin) return Errc::kTimeoutLeaderLost;
+  const auto connected = [&](raft::NodeId id) { return id == state_.member_id || peers().active_since(id).value_or(base::Instant::max()) <= begin; };
+  const raft::NodeId leader = state_.leader;
+  if (leader != state_.member_id) return leader == raft::kNone || connected(leader) ? Errc::kTimeout : Errc::kTimeoutConnectionLost;
+  const auto voters = facts()->membership.conf_state().voters;
+  return 2 * std::ranges::count_if(voters, connected) > std::ssize(voters) ? Errc::kTimeout : Errc::kTimeoutConnectionLost;
 }
 
 void Member::answer_lost_proposals() {

@@ -162,6 +162,8 @@ class Member final {
   void answer_lost_proposals();
   /// Ends the proposals whose deadline is not after `latest`.
   void end_proposals(base::Instant latest);
+  /// The likely reason why a proposal that was made at `begin` has timed out.
+  base::Error timeout_error(base::Instant begin);
   void publish_attributes();
   /// The leader asks all members for their versions, and proposes what they have in common. The version of the storage
   /// follows on each member.

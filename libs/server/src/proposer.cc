@@ -51,10 +51,4 @@ void Proposer::submit(std::uint64_t id, raft::EntryType type, base::SharedBytes 
   if (auto waiter = waiters_.take(id)) waiter->done(raft_.stopping() ? base::Error(Errc::kStopped) : base::Error(raft::Errc::kInboxFull));
 }
 
-base::Error Proposer::timeout_error(base::Instant begin) const {
-  const auto lost = base::Instant(base::Duration(member_.leader_lost_at.load(std::memory_order_relaxed)));
-  if (lost >= begin) return Errc::kTimeoutLeaderLost;
-  return Errc::kTimeout;
-}
-
 }  // namespace etcdpp::server

@@ -48,8 +48,6 @@ class Proposer {
   /// The time limit of a request.
   base::Duration request_timeout() const { return limits_.request_timeout; }
   const base::Clock& clock() const { return clock_; }
-  /// The reason why a proposal that was made at `begin` has timed out.
-  base::Error timeout_error(base::Instant begin) const;
 
  private:
   void encode_and_submit(RequestField field, std::string_view request, Done<ResponseMessage> done, net::Executor& home, raft::Term term,
