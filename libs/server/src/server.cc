@@ -284,8 +284,14 @@ void Server::Running::stop() {
   listeners.clear();
   gateway_.stop();
   if (maintenance_) maintenance_->stop();
+  // The network waits for a database that is arriving, and its conversion may take minutes.
+  if (member_) member_->snapshot_installer().cancel();
   if (network_) network_->stop();
   if (threads_) threads_->stop();
+  if (network_ && threads_) {
+    network_->run_remaining();
+    io_.run_remaining();
+  }
   logger_.info("closed etcd server", {{"name", config_.name}, {"data-dir", config_.effective_data_dir()}});
 }
 

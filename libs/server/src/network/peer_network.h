@@ -68,6 +68,9 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   /// Begins to talk. The events come in the thread of this network.
   void start(Member& member, const KeyHasher& hasher, Events events);
   void stop();
+  /// The loops of the member still post answers and questions here after stop(). Call this when the loops have ended, while the
+  /// member exists.
+  void run_remaining() { io_.run_remaining(); }
 
   /// Members that this one knows before it has applied the entries that add them.
   void add_members(const std::vector<wal::MemberRecord>& members);
