@@ -29,6 +29,11 @@ bool same_members(raft::ConfState a, raft::ConfState b) {
 base::Result<std::shared_ptr<ReceivedSnapshot>> SnapshotInstaller::begin(std::uint64_t cluster_id, const raft::SnapshotMetadata& metadata,
                                                                              transport::DatabaseForm form) {
   if (underway_.exchange(true)) return base::Error(Errc::kSnapshotUnderway);
+  // Apply may still be busy with a long entry, and not have taken the last snapshot.
+  if (ports_.present.get()->opened_index() < accepted_index_) {
+    underway_ = false;
+    return base::Error(Errc::kSnapshotUnderway);
+  }
   const std::shared_ptr<backend::Backend> present = ports_.present.backend();
   auto begun = ReceivedSnapshot::begin(ports_.state_options(), *present, cluster_id, metadata, form);
   if (!begun) {
@@ -107,6 +112,7 @@ base::Result<> SnapshotInstaller::before_marker(const raft::SnapshotMetadata& me
     // After the marker, a start needs the file.
     offer_.received->keep();
   }
+  accepted_index_ = metadata.index;
   ports_.metrics.installing_snapshot = true;
   // A periodic snapshot that is under way ends here, too.
   ports_.committer.pause();

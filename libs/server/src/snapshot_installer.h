@@ -87,6 +87,7 @@ class SnapshotInstaller final : public SnapshotStorage {
   /// Not owned, since only the thread that receives the snapshot may destroy it. Null when there is none.
   ReceivedSnapshot* arriving_ ETCDPP_GUARDED_BY(mutex_) = nullptr;
   std::atomic<bool> underway_{false};  // until the files of the last snapshot are gone
+  std::atomic<raft::Index> accepted_index_{0};  // of the last snapshot that raft has accepted
   Offer offer_ ETCDPP_GUARDED_BY(mutex_);
 };
 
