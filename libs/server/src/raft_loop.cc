@@ -185,6 +185,12 @@ void RaftLoop::forget_leader(std::vector<raft::Message> messages) {
   });
 }
 
+void RaftLoop::campaign_without_leader() {
+  node_.run([this] {
+    if (node_.raw().soft_state().lead == raft::kNone) node_.raw().campaign();
+  });
+}
+
 void RaftLoop::move_leader(raft::NodeId to, base::Instant deadline, Done<void> done) {
   node_.run([this, to, deadline, done = std::move(done)]() mutable {
     raft::RawNode& raw = node_.raw();

@@ -20,6 +20,7 @@ void Succession::process_ended(raft::NodeId id) {
   const raft::Term term = state.term.load();
   if (state.leader != id || term == last_term_ || (last_time_ != base::Instant{} && now < last_time_ + kRest)) return;
   last_term_ = term;
+  ended_ = id;
   last_time_ = now;
   member_.basics().logger.warn("the process of the leader has ended; electing another one", {{"leader", base::hex(id)}, {"term", term}});
 
@@ -40,8 +41,10 @@ void Succession::process_ended(raft::NodeId id) {
 }
 
 void Succession::on_timer() {
-  if (member_.state().has_leader() || thread_.now() > until_) return;
-  member_.raft_loop().campaign();
+  // Raft may not have forgotten the old leader yet, if another thread runs it.
+  const raft::NodeId leader = member_.state().leader;
+  if ((leader != raft::kNone && leader != ended_) || thread_.now() > until_) return;
+  member_.raft_loop().campaign_without_leader();
   run_();
   thread_.arm(*this, thread_.now() + kAgain);
 }

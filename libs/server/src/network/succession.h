@@ -32,6 +32,7 @@ class Succession final : private net::Timer {
   Member& member_;
   net::IoThread& thread_;
   const std::function<void()> run_;
+  raft::NodeId ended_ = raft::kNone;
   raft::Term last_term_ = 0;
   base::Instant last_time_{};
   base::Instant until_{};
