@@ -6,6 +6,9 @@ namespace etcdpp::proto {
 
 namespace {
 
+/// An empty entry takes two bytes in a message, and twenty times as many in memory. No member sends nearly so many at once.
+constexpr std::size_t kMostEntries = 1u << 21;
+
 class Category final : public std::error_category {
  public:
   const char* name() const noexcept override { return "proto"; }
@@ -166,7 +169,7 @@ bool merge_message(base::BytesView bytes, raft::Message& message) {
     } else if (reader.is_bytes()) {
       switch (reader.number()) {
         case 7:
-          if (!merge_entry(reader.bytes(), message.entries.emplace_back())) return false;
+          if (message.entries.size() == kMostEntries || !merge_entry(reader.bytes(), message.entries.emplace_back())) return false;
           break;
         case 9:
           if (!snapshot) snapshot = std::make_shared<raft::Snapshot>();

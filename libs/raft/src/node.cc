@@ -33,16 +33,20 @@ Node::Node(RawNode raw, NodeOwner& owner, bool async_storage_writes, std::size_t
 
 bool Node::propose(Proposal proposal) {
   const std::size_t cost = cost_of(proposal.entries);
+  return push_proposal(std::move(proposal), cost);
+}
+
+bool Node::push_proposal(Input&& input, std::size_t cost) {
   const std::size_t held = held_bytes_.load(std::memory_order_relaxed);
   if (held != 0 && held + cost > inbox_bytes_) return false;
-  return inbox_.try_push(std::move(proposal), cost);
+  return inbox_.try_push(std::move(input), cost);
 }
 
 bool Node::receive(Message message) {
   std::size_t cost = cost_of(message.entries) + message.context.size();
   if (message.snapshot) cost += message.snapshot->data.size();
   // A follower forwards proposals of its clients. They are as many as the clients want.
-  if (message.type == MessageType::kProp) return inbox_.try_push(Receive{std::move(message), 0}, cost);
+  if (message.type == MessageType::kProp) return push_proposal(Receive{std::move(message), 0}, cost);
   return push_from_peer(Receive{std::move(message), cost}, cost);
 }
 

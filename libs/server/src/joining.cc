@@ -32,7 +32,8 @@ struct RunningCluster {
 /// Empty if this is no list of members.
 std::optional<RunningCluster> read_members(const PeerAnswer& answer) {
   const std::string id = answer.header("X-Etcd-Cluster-ID");
-  const auto list = nlohmann::json::parse(answer.body, nullptr, false);
+  // dump() recurses, so values that are nested deeper than those of a member are left out.
+  const auto list = nlohmann::json::parse(answer.body, [](int depth, auto, auto&) { return depth < 8; }, false);
   if (answer.status != 200 || id.empty() || id.size() > 16 || id.find_first_not_of("0123456789abcdef") != id.npos || !list.is_array() || list.empty())
     return std::nullopt;
   RunningCluster cluster{std::stoull(id, nullptr, 16), {}};

@@ -22,6 +22,8 @@ namespace {
 constexpr base::Duration kVersionPatience = std::chrono::seconds(2);
 /// What a member needs at most to answer about a lease, in addition to an election timeout.
 constexpr base::Duration kLeasePatience = std::chrono::seconds(1);
+/// No cluster holds so many elections without this member. A term near 2^64 would spread, and end all elections for ever.
+constexpr raft::Term kLargestTermJump = raft::Term{1} << 40;
 
 net::OutgoingRequest post(std::string target, const google::protobuf::MessageLite& message) {
   net::OutgoingRequest request;
@@ -230,6 +232,7 @@ void PeerNetwork::versions(std::vector<raft::NodeId> members, Done<MemberVersion
 }
 
 base::Result<> PeerNetwork::receive(raft::Message message) {
+  if (message.term > member_->state().term + kLargestTermJump) return base::Error(transport::Errc::kMalformed);
   if (!member_->receive(std::move(message))) return base::Error(transport::Errc::kOverloaded);
   return {};
 }

@@ -116,6 +116,7 @@ class Node {
   struct Held { Proposal proposal; std::size_t cost; std::uint64_t deadline_tick; };
 
   bool push_from_peer(Input input, std::size_t cost);
+  bool push_proposal(Input&& input, std::size_t cost);
   void take(Input& input);
   void hold(Proposal proposal);
   void refuse_overtaken();
