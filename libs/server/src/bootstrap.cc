@@ -14,6 +14,7 @@
 #include "known_bugs.h"
 #include "lone_survivor.h"
 #include "membership.h"
+#include "membership_rules.h"
 #include "snapshot_recovery.h"
 #include "takeover.h"
 
@@ -113,7 +114,8 @@ base::Result<Bootstrapped> begin_new(const BootstrapOptions& o, Bootstrapped boo
 /// The first run ended during its first write. No hard state was ever synced, so no promise was made to anybody. The
 /// bootstrap entries are written again, over what exists of them. (In this case, etcd waits for a leader for ever.)
 base::Result<Bootstrapped> begin_again(const BootstrapOptions& o, const wal::Metadata& metadata, Bootstrapped boot) {
-  ETCDPP_TRY(read_flags(o, boot));
+  // A member that joins got its ids from the cluster, and gets all its entries from the leader.
+  if (o.config.initial_cluster_state != "existing") ETCDPP_TRY(read_flags(o, boot));
   if (boot.member_id != metadata.node_id || boot.cluster_id != metadata.cluster_id)
     return base::Error(Errc::kBadDataDirectory,
                        fmt::format("{} was created for member {:x} of cluster {:x} and is still empty, but the flags name member {:x} of "
@@ -205,7 +207,10 @@ base::Result<Bootstrapped> restart(const BootstrapOptions& o) {
   if (applied.membership.removed(boot.member_id))
     return base::Error(Errc::kRemovedMember, fmt::format("the data directory {} cannot be used any more; to add this machine to the cluster again, remove the directory, run "
                                                          "`etcdctl member add`, and start with --initial-cluster-state=existing", o.config.effective_data_dir()));
-  if (!o.config.force_new_cluster) ETCDPP_TRY(check_owner(o, applied.membership, boot.member_id));
+  if (!o.config.force_new_cluster) {
+    ETCDPP_TRY(check_owner(o, applied.membership, boot.member_id));
+    ETCDPP_TRY(may_start(std::ssize(applied.membership.conf_state().learners), o.config.max_learners));
+  }
   if (applied.membership.members().size() > 1 && !o.has_peers)
     return base::Error(Errc::kNotSupportedYet, "the data directory belongs to a cluster with several members");
 

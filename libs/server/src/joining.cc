@@ -12,6 +12,7 @@
 
 #include "cluster_version.h"
 #include "errc.h"
+#include "membership_rules.h"
 #include "network/questions.h"
 
 namespace etcdpp::server {
@@ -118,12 +119,14 @@ base::Result<> check_versions(Questions& questions, const RunningCluster& cluste
 
 base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, const base::Clock& clock, base::Logger& logger) {
   ETCDPP_ASSIGN(const config::InitialCluster flags, config.members());
-  ETCDPP_TRY(config::check_local_member(flags, config.name, config.initial_advertise_peer_urls, config::address_of));
+  const bool joins = config.initial_cluster_state == "existing";
+  // As in etcd, a member that joins has the URLs with which it was added, whatever it advertises.
+  const auto& own_urls = joins && flags.contains(config.name) ? flags.at(config.name) : config.initial_advertise_peer_urls;
+  ETCDPP_TRY(config::check_local_member(flags, config.name, own_urls, config::address_of));
   std::vector<std::string> urls;
   for (const auto& [name, members_urls] : flags)
     if (name != config.name) std::ranges::copy(config::url_texts(members_urls), std::back_inserter(urls));
   std::ranges::sort(urls);
-  const bool joins = config.initial_cluster_state == "existing";
   if (urls.empty() && !joins) return std::nullopt;
   Questions questions(clock);
   auto cluster = find_cluster(questions, urls, joins ? kJoinPatience : kFirstStartPatience);
@@ -147,6 +150,7 @@ base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, c
     return base::Error(Errc::kCannotJoin, fmt::format("member {0:x} has already been running as \"{1}\", and its data directory is not here. Without it, the member would not "
                                                       "know what it has promised to the others. Give back the directory, or replace the member with "
                                                       "`etcdppctl member replace {0:x}`", self.id, self.name));
+  ETCDPP_TRY(may_start(std::ranges::count_if(cluster->members, &MemberRecord::is_learner), config.max_learners));
   ETCDPP_TRY(check_versions(questions, *cluster, self.id));
   logger.info("joining a running cluster", {{"local-member-id", base::hex(self.id)}, {"cluster-id", base::hex(cluster->id)}, {"members", cluster->members.size()}});
   std::erase_if(cluster->members, [&](const MemberRecord& member) { return member.id == self.id; });

@@ -1,5 +1,7 @@
 #include "membership_rules.h"
 
+#include <fmt/format.h>
+
 #include "errc.h"
 
 namespace etcdpp::server {
@@ -64,6 +66,12 @@ base::Result<> may_remove(const Membership& membership, raft::NodeId id, const C
   if (id != connections.self && !connections.active_since(id)) return {};  // it is no part of the majority that works now
   if (count_connected(membership, connections) < majority_of(others.all) + 1) return base::Error(Errc::kUnhealthyCluster);
   return {};
+}
+
+base::Result<> may_start(std::int64_t learners, std::int64_t max_learners) {
+  if (learners <= max_learners) return {};
+  return base::Error(Errc::kMembershipTooManyLearners,
+                     fmt::format("the cluster has {} learners, and --max-learners is {}; give all members the same --max-learners", learners, max_learners));
 }
 
 }  // namespace etcdpp::server

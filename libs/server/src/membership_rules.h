@@ -25,4 +25,7 @@ base::Result<> may_add(const Membership& membership, bool learner, const Connect
 base::Result<> may_promote(const Membership& membership);
 base::Result<> may_remove(const Membership& membership, raft::NodeId id, const Connections& connections);
 
+/// Apply decides about new learners by --max-learners, so a member with a lower limit than the others would get another membership.
+base::Result<> may_start(std::int64_t learners, std::int64_t max_learners);
+
 }  // namespace etcdpp::server
