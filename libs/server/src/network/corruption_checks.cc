@@ -35,12 +35,12 @@ std::optional<PeerHash> read_hash(const PeerAnswer& answer) {
                   header != document.end() && header->is_object() ? number(*header, "revision") : 0};
 }
 
-std::vector<raft::NodeId> minority_of(raft::NodeId self, const mvcc::KeyValueHash& own, const PeerHashes& others) {
+std::vector<raft::NodeId> minority_of(raft::NodeId self, const mvcc::KeyValueHash& own, const PeerHashes& others, std::size_t members) {
   std::map<std::uint32_t, std::vector<raft::NodeId>> by_hash{{own.hash, {self}}};
   for (const auto& [id, other] : others)
     if (other.of_keys.compact_revision == own.compact_revision) by_hash[other.of_keys.hash].push_back(id);
   if (by_hash.size() == 1) return {};
-  const std::size_t majority = (others.size() + 1) / 2 + 1;
+  const std::size_t majority = members / 2 + 1;
   std::vector<raft::NodeId> wrong;
   bool decided = false;
   for (const auto& [hash, ids] : by_hash) {
@@ -124,11 +124,12 @@ void CorruptionChecks::compare_compaction(std::vector<mvcc::KeyValueHash> newest
   const mvcc::KeyValueHash own = newest_first.front();
   newest_first.erase(newest_first.begin());
   ask_others(own.revision, [this, own, rest = std::move(newest_first)](const PeerHashes& others) mutable {
-    const std::vector<raft::NodeId> wrong = minority_of(member_.state().member_id, own, others);
+    const std::size_t members = member_.facts()->membership.members().size();
+    const std::vector<raft::NodeId> wrong = minority_of(member_.state().member_id, own, others, members);
     const auto comparable = static_cast<std::size_t>(
         std::ranges::count_if(others, [&own](const auto& other) { return other.second.of_keys.compact_revision == own.compact_revision; }));
     // An older hash is needed if a member could not tell this one.
-    if (wrong.empty() && comparable + 1 < member_.facts()->membership.members().size()) return compare_compaction(std::move(rest));
+    if (wrong.empty() && comparable + 1 < members) return compare_compaction(std::move(rest));
     if (!wrong.empty()) member_.basics().logger.error("Detected compaction hash mismatch", {{"revision", own.revision}, {"compact-revision", own.compact_revision}});
     for (const raft::NodeId id : wrong) raise_alarm(id);
     checked_compaction_ = own.revision;

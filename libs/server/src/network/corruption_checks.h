@@ -30,8 +30,8 @@ std::optional<PeerHash> read_hash(const PeerAnswer& answer);
 using PeerHashes = std::map<raft::NodeId, PeerHash>;
 
 /// Whose keys are wrong according to a compaction hash of the leader. Only members with the same compact revision can be
-/// compared. The result is empty if all agree, and contains raft::kNone if there is no majority. This is pure.
-std::vector<raft::NodeId> minority_of(raft::NodeId self, const mvcc::KeyValueHash& own, const PeerHashes& others);
+/// compared. The result is empty if all agree, and contains raft::kNone if no majority of all `members` agrees. This is pure.
+std::vector<raft::NodeId> minority_of(raft::NodeId self, const mvcc::KeyValueHash& own, const PeerHashes& others, std::size_t members);
 
 /// etcd's checks of the leader whether all members have the same keys: --corrupt-check-time, and the feature gate
 /// CompactHashCheck. For a member that differs, the CORRUPT alarm is raised, and then no member accepts requests until an
