@@ -547,9 +547,9 @@ void Member::committed(AppliedState& state, const backend::Commit& commit) {
 void Member::snapshot_if_due() {
   const std::uint64_t applied = apply_loop_->applied_index();
   const config::Config& config = options_.config;
-  if (applied > memory_snapshot_index_ + options_.memory_snapshot_entries) {
+  // The log in memory may be shorter than the log on disk, which a restart reads from the newest marker.
+  if (applied > memory_snapshot_index_ + std::min<std::uint64_t>(options_.memory_snapshot_entries, config.snapshot_count)) {
     memory_snapshot_index_ = applied;
-    // The log in memory may be shorter than the log on disk, which a restart reads from the newest marker.
     raft_loop_->compact_log(applied, config.snapshot_catchup_entries);
   }
   // After a start, the commit index of the log may be older than the database. A marker above it would not count, and the
