@@ -132,7 +132,7 @@ int main(int argc, char** argv) {
         .on_removed =
             [&] {
               if (removed.exchange(true)) return;
-              (*logger)->error("the member has been permanently removed from the cluster; remove its data directory before you add it again",
+              (*logger)->error("the member has been permanently removed from the cluster; the data-dir used by this member must be removed before you add it again",
                                {{"data-dir", config.effective_data_dir()}});
               kill(getpid(), SIGTERM);  // the main thread waits for it
             },

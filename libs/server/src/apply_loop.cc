@@ -113,7 +113,7 @@ void ApplyLoop::replace_state(StatePointer next) {
   state_->store.publish(applied_index_);
   ports_.on_replaced(state_->store.revision());
   state_->metrics.installing_snapshot = false;
-  state_->logger.info("installed a snapshot that another member had sent",
+  state_->logger.info("applied snapshot that another member had sent",
                       {{"snapshot-index", applied_index_}, {"current-rev", state_->store.revision()}});
   publish();
 }
@@ -149,6 +149,7 @@ void ApplyLoop::set_storage_version(std::string version) {
   storage_version_ = std::move(version);
   state_->backend.buffer().put(backend::Bucket::kMeta, backend::meta_key::kStorageVersion, storage_version_);
   facts_changed_ = publish_due_ = true;
+  state_->logger.info("updated storage version", {{"new-storage-version", storage_version_}});
 }
 
 bool ApplyLoop::apply_message(raft::Message& message) {
@@ -279,7 +280,6 @@ void ApplyLoop::follow_cluster_version(const std::string& version) {
   // The storage version follows without an entry of its own.
   if (storage_version_ == version || cluster == kLowestVersion) return;
   set_storage_version(version);
-  state_->logger.info("updated storage version", {{"new-storage-version", storage_version_}});
 }
 
 void ApplyLoop::answer(std::uint64_t id, Applied applied) {

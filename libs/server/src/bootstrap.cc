@@ -132,7 +132,8 @@ base::Result<wal::Start> find_start(const BootstrapOptions& o, std::uint64_t app
   if (!start && start.error().code == wal::Errc::kSliceOutOfRange) return explain_gap(o.config, o.env, applied, start.error());
   if (start || start.error().code != wal::Errc::kSnapshotNotFound) return start;
   return base::Error(Errc::kBadDataDirectory,
-                     fmt::format("the database in {} is missing or older than the log (it has applied index {}): {}; restore the database from a "
+                     fmt::format("failed to find database snapshot file (snap: snapshot file doesn't exist): "
+                                 "the database in {} is missing or older than the log (it has applied index {}): {}; restore the database from a "
                                  "backup of the same time",
                                  o.config.effective_data_dir(), applied, start.error().context));
 }
@@ -205,7 +206,7 @@ base::Result<Bootstrapped> restart(const BootstrapOptions& o) {
   if (applied.auth_enabled)
     return base::Error(Errc::kNotSupportedYet, "the data directory has authentication enabled");
   if (applied.membership.removed(boot.member_id))
-    return base::Error(Errc::kRemovedMember, fmt::format("the data directory {} cannot be used any more; to add this machine to the cluster again, remove the directory, run "
+    return base::Error(Errc::kRemovedMember, fmt::format("the data-dir used by this member must be removed ({}); to add this machine to the cluster again, then run "
                                                          "`etcdctl member add`, and start with --initial-cluster-state=existing", o.config.effective_data_dir()));
   if (!o.config.force_new_cluster) {
     ETCDPP_TRY(check_owner(o, applied.membership, boot.member_id));

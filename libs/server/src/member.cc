@@ -533,6 +533,7 @@ void Member::committed(AppliedState& state, const backend::Commit& commit) {
     metrics_->compaction_total.observe(milliseconds(*took));
     const backend::Sizes sizes = state.backend->sizes();
     const auto stored = views_.hashes().at(finished);
+    if (stored) options_.logger.info("storing new hash", {{"hash", stored->hash}, {"revision", stored->revision}, {"compact-revision", stored->compact_revision}});
     options_.logger.info("finished scheduled compaction", {{"compact-revision", finished},
                                                            {"took", config::go_duration(*took)},
                                                            {"hash", stored ? stored->hash : 0},
@@ -560,7 +561,8 @@ void Member::snapshot_if_due() {
   highest_version_ = std::max(highest_version_, version);
   if (snapshot_in_progress_ || applied <= disk_snapshot_index_) return;
   if (version == highest_version_ && applied - disk_snapshot_index_ <= config.snapshot_count) return;
-  highest_version_ = version;
+  const bool downgrades = std::exchange(highest_version_, version) > version && apply_loop_->state().membership.downgrade().enabled;
+  if (downgrades) options_.logger.info("Cluster version downgrade detected, forcing snapshot", {{"cluster-version", version.text()}});
   snapshot_in_progress_ = true;
   options_.logger.info("triggering snapshot", {{"local-member-id", base::hex(state_.member_id)},
                                                {"local-member-applied-index", applied},
@@ -575,7 +577,7 @@ void Member::snapshot_if_due() {
 
   // The order is important: first the database with this index, then the .snap file, the marker, and the release
   // (docs/adr/0002-wal-release.md).
-  state.backend.request_commit([this, snapshot = std::move(snapshot)](base::Result<backend::Commit> committed) {
+  state.backend.request_commit([this, downgrades, snapshot = std::move(snapshot)](base::Result<backend::Commit> committed) {
     if (!committed) return;  // the commit loop has already reported the error
     const base::Instant begin = options_.clock.now();
     wal::SnapshotFileTimes times{options_.clock};
@@ -589,7 +591,8 @@ void Member::snapshot_if_due() {
     metrics_->snapshot_sync.observe(times.sync);
     options_.logger.info("saved snapshot to disk", {{"snapshot-index", snapshot.metadata.index}});
     const std::uint64_t index = snapshot.metadata.index;
-    wal_loop_->release({index, snapshot.metadata.term, snapshot.metadata.conf_state}, [this, index] {
+    wal_loop_->release({index, snapshot.metadata.term, snapshot.metadata.conf_state}, [this, downgrades, index] {
+      if (downgrades) options_.logger.info("The server is ready to downgrade", {{"snapshot-index", index}});
       apply_loop_->post([this, index](ApplyLoop&) {
         if (index <= disk_snapshot_index_) return;  // a snapshot from another member has come first
         disk_snapshot_index_ = index;

@@ -79,6 +79,12 @@ class Server::Running {
   base::Instant last_turn() const { return member_->last_turn(); }
 
  private:
+  /// Logs etcd's name for the step of the start that has failed. The caller of start() logs the reason.
+  template <typename T>
+  base::Result<T> step(std::string_view failed, base::Result<T> result) {
+    if (!result) logger_.warn(failed);
+    return result;
+  }
   base::Result<> bind_listeners();
   base::Result<> open_member(Options& options, bool is_new);
   void add_services(std::uint64_t seed);
@@ -139,7 +145,7 @@ base::Result<> Server::Running::start(Options options) {
   logger_.info("configuring client listeners", {{"listen-client-urls", config::url_texts(config_.listen_client_urls)}});
   const bool existed = wal::exists(options.env, config_.effective_wal_dir());
   config::log_settings(config_, existed, logger_);
-  ETCDPP_TRY(bind_listeners());
+  ETCDPP_TRY(step("listener failed", bind_listeners()));
   if (config_.memory_mlock) ETCDPP_TRY(lock_memory());
   const std::function<void()> on_removed = options.on_removed;
   const auto on_peer_port = options.on_peer_port;
@@ -159,6 +165,7 @@ base::Result<> Server::Running::start(Options options) {
     listener->start();
     logger_.info("serving metrics", {{"address", listener->address()}});
   }
+  logger_.info("now serving peer/client/metrics", {{"local-member-id", base::hex(member_->state().member_id)}});
   threads_->wake_core();
   return {};
 }
@@ -167,7 +174,8 @@ base::Result<> Server::Running::open_member(Options& options, bool is_new) {
   std::optional<Joining> joining;
   const config::Discovery& discovery = config_.discovery;
   if (is_new && (!discovery.endpoints.empty() || !discovery.srv.empty())) {
-    ETCDPP_ASSIGN(DiscoveredCluster found, discovery.srv.empty() ? discover_by_registry(config_, options.clock, logger_) : discover_by_dns(config_, logger_));
+    ETCDPP_ASSIGN(DiscoveredCluster found,
+                  step("discovery failed", discovery.srv.empty() ? discover_by_registry(config_, options.clock, logger_) : discover_by_dns(config_, logger_)));
     discovered_config_ = config_;
     discovered_config_->initial_cluster = std::move(found.initial_cluster);
     discovered_config_->initial_cluster_token = std::move(found.token);
@@ -175,9 +183,9 @@ base::Result<> Server::Running::open_member(Options& options, bool is_new) {
   const config::Config& config = discovered_config_ ? *discovered_config_ : config_;
   if (!options.peers) {
     network_ = std::make_unique<PeerNetwork>(config_, options.clock, logger_);
-    ETCDPP_TRY(network_->bind());
+    ETCDPP_TRY(step("listener failed", network_->bind()));
     if (is_new) {
-      ETCDPP_ASSIGN(joining, ask_cluster(config, options.clock, logger_));
+      ETCDPP_ASSIGN(joining, step("discovery failed", ask_cluster(config, options.clock, logger_)));
     }
     if (joining) network_->add_members(joining->others);
   }

@@ -130,6 +130,7 @@ base::Result<> SnapshotInstaller::after_marker() {
   const std::shared_ptr<backend::Backend> old = ports_.present.backend();
   ETCDPP_TRY(installed.next->backend->replace(*old));
   ETCDPP_FAILPOINT("installationAfterRename");
+  ports_.logger.info("applySnapshot: opened snapshot backend", {{"snapshot-index", installed.next->opened_index()}});
   ports_.install(std::move(installed.next));
   return {};
 }

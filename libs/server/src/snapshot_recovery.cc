@@ -47,7 +47,7 @@ base::Result<> recover_snapshot(const config::Config& config, base::Env& env, ba
     if (recovery.unexplained) return {};
     if (recovery.install) {
       ETCDPP_TRY(backend::install_received(env, data_dir, *recovery.install));
-      logger.info("completed the installation of a snapshot that another member had sent",
+      logger.info("Recovering from snapshot backend: completed the installation of a snapshot that another member had sent",
                   {{"snapshot-index", *recovery.install}, {"replaced-index", database.index}});
     }
   }

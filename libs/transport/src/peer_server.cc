@@ -94,7 +94,10 @@ void PeerServer::open_stream(net::HttpExchangePtr exchange) {
   if (folder != stream_path(StreamKind::kAppend) && folder != stream_path(StreamKind::kMessage)) return answer(*exchange, 404, "invalid path", identity);
   const std::optional<raft::NodeId> from = parse_id(path.substr(last + 1));
   if (!from) return answer(*exchange, 404, "invalid from", identity);
-  if (context_.member.is_removed(*from)) return answer(*exchange, 410, "removed member", identity);
+  if (context_.member.is_removed(*from)) {
+    context_.logger.warn("rejected stream from remote peer because it was removed", {{"local-member-id", base::hex(context_.options.id)}, {"remote-peer-id", base::hex(*from)}});
+    return answer(*exchange, 410, "removed member", identity);
+  }
   Peer* const peer = directory_.find_peer(*from);
   if (peer == nullptr) {
     directory_.add_remote(*from, split_urls(request.header("X-PeerURLs")));

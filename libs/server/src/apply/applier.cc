@@ -82,6 +82,7 @@ Applied Applier::apply(const InternalRaftRequest& request, std::uint64_t entry_i
   const base::Duration took = state_.clock.now() - begin;
   const bool success = applied.response || applied.response.error().code == mvcc::Errc::kCompacted;
   state_.metrics.applies.observe(kind, success, took);
+  if (!success) state_.logger.warn("failed to apply request", {{"request", name_of(kind)}, {"error", applied.response.error().message()}, {"index", entry_index}});
   if (took > state_.warning_apply_duration) {
     state_.metrics.slow_applies.add();
     state_.logger.warn("apply request took too long",

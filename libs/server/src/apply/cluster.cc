@@ -13,7 +13,7 @@ void apply_cluster_version(ApplyState& state, const membershippb::ClusterVersion
 
 void apply_downgrade(ApplyState& state, const membershippb::DowngradeInfoSetRequest& request) {
   state.membership.set_downgrade({request.enabled(), request.ver()}, state.membership_rows);
-  if (request.enabled()) state.logger.info("The server is ready to downgrade", {{"target-version", request.ver()}});
+  if (request.enabled()) state.logger.info("a downgrade is enabled", {{"target-version", request.ver()}});
   else state.logger.info("the downgrade has ended, or was cancelled");
 }
 
