@@ -1,9 +1,12 @@
 """A member of a cluster of one on loopback, as an operator starts it, and checks that are counted."""
 
+import json
 import os
 import subprocess
 import sys
 import time
+import urllib.error
+import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "bench"))
 from sides.servers import free_port  # noqa: E402,F401  (for those who import this)
@@ -90,6 +93,14 @@ class Member:
         done = subprocess.run([self.ctl_program, "--endpoints", f"127.0.0.1:{self.port}", *arguments], input=stdin, capture_output=True,
                               env=self.env, timeout=seconds)
         return done.returncode, (done.stdout + done.stderr).decode(errors="replace")
+
+    def call(self, path, request):
+        """The answer or the error of the JSON gateway. Unlike a client library, this never repeats a request."""
+        try:
+            with urllib.request.urlopen(f"http://127.0.0.1:{self.port}{path}", json.dumps(request).encode(), timeout=60) as answer:
+                return json.load(answer)
+        except urllib.error.HTTPError as error:
+            return json.load(error)
 
     def end(self, kill=False, seconds=60):
         (self.process.kill if kill else self.process.terminate)()

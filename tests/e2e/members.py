@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -34,6 +35,30 @@ class Members:
     def start(self, name, flags, peer_port):
         """Starts a member without waiting for it."""
         return Member(self.ctl, self.server, self.directory(name), {"--name": name} | self.flags | flags, peer_port=peer_port, own_peer_url=True, wait=False)
+
+    def restart(self, name, flags=()):
+        """Starts a member that has ended again, on its ports, without waiting for it."""
+        old = self.all[name]
+        self.all[name] = Member(self.ctl, self.server, old.directory, {"--name": name} | self.flags | dict(flags), port=old.port, peer_port=old.peer_port,
+                                own_peer_url=True, wait=False)
+        return self.all[name]
+
+    def roles(self):
+        """The names of the first members, with that of the leader first."""
+        leads = {name: status["header"]["member_id"] == status.get("leader") for name, status in zip(self.all, self.status())}
+        return sorted(leads, key=lambda name: not leads[name])
+
+    def add_learner(self, name):
+        """Adds a learner, and returns its id, its peer port, and the flags with which it can start."""
+        port, answers = free_port(), []
+
+        def add():
+            answers.append(self.run(self.ctl, "member", "add", name, "--learner", "--peer-urls", f"http://127.0.0.1:{port}"))
+            return "unhealthy cluster" not in answers[-1][2]
+
+        wait_until("the members know each other for long enough to accept another one", add)
+        added = re.match(r'Member +(\w+) added.*ETCD_INITIAL_CLUSTER="(.*?)"', answers[-1][1], re.S)
+        return int(added[1], 16), port, {"--initial-cluster": added[2], "--initial-cluster-state": "existing"}
 
     def directory(self, name):
         return os.path.join(self.folder, f"{name}.etcd")

@@ -99,6 +99,7 @@ TEST_CASE("node: a proposal that waits too long is refused, and the bound holds 
   node.step();
   CHECK(node.crowded());  // it still waits, for a leader
   CHECK_FALSE(node.propose(proposal(2, std::string(500, 'x'))));
+  CHECK_FALSE(node.receive({.type = MessageType::kProp, .to = 1, .from = 2, .entries = proposal(0, std::string(500, 'x')).entries}));
   node.tick();
   node.step();
   CHECK(owner.refused.empty());

@@ -43,13 +43,14 @@ base::Result<backend::Defragmented> defragment_bolt_file(base::Env& env, const b
   if (env.exists(copy)) ETCDPP_TRY(env.remove(copy));
   ETCDPP_ASSIGN(const auto writer, bolt::FileWriter::create(env, copy, reader->meta().page_size));
   std::uint64_t copied = 0;
+  const auto copy_row = [&](base::BytesView key, base::BytesView value) -> base::Result<> {
+    copied += key.size() + value.size();
+    if (progress) ETCDPP_TRY(progress(copied, reader->file_size()));
+    return writer->rows().add(key, value);
+  };
   for (const bolt::Bucket& bucket : buckets) {
     ETCDPP_TRY(writer->rows().begin_bucket(bucket.name));
-    ETCDPP_TRY(reader->scan(bucket.name, {}, [&](base::BytesView key, base::BytesView value) -> base::Result<> {
-      copied += key.size() + value.size();
-      if (progress) ETCDPP_TRY(progress(copied, reader->file_size()));
-      return writer->rows().add(key, value);
-    }));
+    ETCDPP_TRY(reader->scan(bucket.name, {}, copy_row));
   }
   ETCDPP_ASSIGN(const bolt::Plan written, writer->finish());
   ETCDPP_TRY(env.rename(copy, path));

@@ -69,8 +69,7 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
   void peer_unreachable(raft::NodeId id) { node_.report_unreachable(id); }
   /// Forgets the leader, so that this member can vote for another one, and then sends these messages. Threads: any.
   void forget_leader(std::vector<raft::Message> messages);
-  void campaign() { node_.campaign(); }
-  /// The same, unless raft knows a leader by then.
+  /// Begins an election, unless raft knows a leader by then.
   void campaign_without_leader();
   /// Hands the leadership over to this voter, or, with kNone, to the connected one whose log is the longest. `done` runs in the thread
   /// of the loop when the other leads. The errors are kNotLeader, kBadTransferee, and kTimeoutLeaderTransfer after the deadline. Threads: any.

@@ -42,6 +42,7 @@ func testMixedCluster(t *testing.T, c *Cluster, ours, reference string) {
 		steps.watch()
 		steps.compact()
 		steps.alarm()
+		steps.askAboutUsers(m)
 		steps.agree("as leader: " + m.Name)
 	}
 	steps.downgrade()
@@ -68,6 +69,24 @@ func (s *mixed) must(what string, err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatalf("%s: %v", what, err)
+	}
+}
+
+// askAboutUsers asks what etcd sends through the log although it changes nothing. All members must go on.
+func (s *mixed) askAboutUsers(m *Member) {
+	_, err := m.Client().AuthStatus(s.call())
+	s.must("auth status", err)
+	_, err = m.Client().UserList(s.call())
+	s.must("user list", err)
+	_, err = m.Client().RoleList(s.call())
+	s.must("role list", err)
+	_, err = m.Client().AuthDisable(s.call())
+	s.must("auth disable", err)
+	if _, err = m.Client().UserGet(s.call(), "nobody"); !errors.Is(err, rpctypes.ErrUserNotFound) {
+		s.t.Fatalf("user get: %v", err)
+	}
+	if _, err = m.Client().RoleGet(s.call(), "none"); !errors.Is(err, rpctypes.ErrRoleNotFound) {
+		s.t.Fatalf("role get: %v", err)
 	}
 }
 

@@ -1,0 +1,80 @@
+#!/usr/bin/env python3
+"""What clients see while the leader changes, and what must not change it.
+
+usage: leader_changes.py <etcdppctl> <etcdppd>
+"""
+
+import http.client
+import os
+import signal
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+from frames import varint
+from member import check, check_equal, end, wait_until
+from members import Members
+
+CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
+
+
+def header(member):
+    return member.call("/v3/maintenance/status", {})["header"]
+
+
+def peer_request(member, method, path, body=None):
+    connection = http.client.HTTPConnection("127.0.0.1", member.peer_port, timeout=60)
+    connection.request(method, path, body, {"X-Etcd-Cluster-ID": f"{int(header(member)['cluster_id']):x}", "X-Server-Version": "3.7.4"})
+    return connection
+
+
+def requests_outlast_an_election():
+    with Members(CTL, SERVER) as members, ThreadPoolExecutor(3) as pool:
+        learner, port, flags = members.add_learner("m4")
+        members.all["m4"] = members.start("m4", flags, port)
+        members.all["m4"].await_ready()
+        leader, *followers = (members.all[name] for name in members.roles())
+        leader.call("/v3/lease/grant", {"ID": 7, "TTL": 600})
+        leader.end(kill=True)
+        times = [pool.submit(member.call, "/v3/lease/timetolive", {"ID": 7}) for member in followers]
+        refusal = pool.submit(followers[0].call, "/v3/cluster/member/promote", {"ID": 1})
+        for answer in times:
+            check("the time to live comes from the new leader", answer.result().get("grantedTTL") == "600", answer.result())
+        check_equal("so does the verdict on a promotion", refusal.result().get("message"), "etcdserver: member not found")
+
+        follower = next(member for member in followers if member.call("/v3/maintenance/status", {}).get("leader") != header(member)["member_id"])
+        answers = []
+        wait_until("the learner is promoted", lambda: answers.append(follower.call("/v3/cluster/member/promote", {"ID": learner})) or "members" in answers[-1])
+        check("the follower's answer shows it", not any(member.get("isLearner") for member in answers[-1].get("members", [])), answers[-1])
+
+
+def ends_one_after_the_other():
+    with Members(CTL, SERVER) as members:
+        leader, *followers = (members.all[name] for name in members.roles())
+        # Of two followers with the same log, the one with the lower id would be the successor.
+        gone, last = sorted(followers, key=lambda member: int(header(member)["member_id"]))
+        gone.end(kill=True)
+        wait_until("the leader misses a follower", lambda: "peer became inactive" in leader.log())
+        leader.end()
+        check("it hands over to the other one", "leadership transfer finished" in leader.log(), leader.log())
+
+        wait_until("the last member has no leader", lambda: "leader" not in last.call("/v3/maintenance/status", {}))
+        waiting = peer_request(last, "GET", "/downgrade/enabled")  # needs a majority
+        check_equal("the peer port answers others", peer_request(last, "GET", "/version").getresponse().status, 200)
+        check("the last member stops cleanly", last.end() == -signal.SIGTERM, last.log())
+        waiting.close()
+
+
+def forged_messages():
+    with Members(CTL, SERVER, count=1) as members:
+        member = members.all["m1"]
+        before = header(member)
+        heartbeat = b"\x08\x08\x10" + varint(int(before["member_id"])) + b"\x18\x01"
+        check_equal("millions of empty entries", peer_request(member, "POST", "/raft", heartbeat + b"\x20\x01" + b"\x3a\x00" * 3_000_000).getresponse().status, 400)
+        check_equal("the last of all terms", peer_request(member, "POST", "/raft", heartbeat + b"\x20" + varint(2**64 - 1)).getresponse().status, 500)
+        check_equal("the member goes on in its term", (member.ctl("put", "a", "1")[0], header(member)["raft_term"]), (0, before["raft_term"]))
+
+
+requests_outlast_an_election()
+ends_one_after_the_other()
+forged_messages()
+end()
