@@ -34,7 +34,7 @@ TEST_CASE("replacement: a held View stays readable without its store, and everyt
   Replacement r;
   std::optional<RangeReader> reading(r.old.reader());
   const std::weak_ptr<const backend::Database> database = r.old.backend->database();
-  std::weak_ptr<const TreeIndex> discarded;
+  std::weak_ptr<const void> discarded;
   int discards = 0;
   r.old.views->discard_with([&](std::shared_ptr<const void> index) {
     discarded = index;
