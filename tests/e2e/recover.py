@@ -17,7 +17,7 @@ import time
 
 from etcd_tools import etcd_tools
 from lost_cluster import CTL, SERVER, WORK, copies, damage_database, lose, recover, serve_alone, solve
-from member import ENV, Member, check, check_equal, end
+from member import ENV, Member, check, check_equal, end, wait_until
 
 
 def nothing_but_a_log(directories, acknowledged):
@@ -54,27 +54,18 @@ def another_cluster(directories, _):
 
 
 def interrupted(directories, _):
-    """Ctrl-C at any moment leaves neither files nor a server."""
+    """Ctrl-C at any moment leaves no files."""
     output = f"{WORK}/interrupted"
     ended = set()
-    for moment in (0.02, 0.1, 0.2, 0.35, 0.5):
+    for moment in (0, 0, 0.02, 0.05, 0.1, 0.2):
         with subprocess.Popen([CTL, "recover", *directories.values(), "--output", output], env=ENV, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+            wait_until("the work has begun", lambda: os.path.exists(f"{output}.recovering") or process.poll() is not None)
             time.sleep(moment)
             process.send_signal(signal.SIGINT)
             ended.add(process.wait(60))
         check(f"interrupted after {moment} s: nothing is left", not os.path.exists(f"{output}.recovering"), glob.glob(f"{output}*/**", recursive=True))
         shutil.rmtree(output, ignore_errors=True)  # it was ready before
-        running = [path for path in glob.glob("/proc/[0-9]*/cmdline") if output.encode() in read_bytes(path)]
-        check(f"interrupted after {moment} s: no server is left", not running, running)
     check("it was interrupted", -signal.SIGINT in ended and ended <= {0, -signal.SIGINT}, ended)
-
-
-def read_bytes(path):
-    try:
-        with open(path, "rb") as file:
-            return file.read()
-    except OSError:
-        return b""
 
 
 def members_of_etcd():

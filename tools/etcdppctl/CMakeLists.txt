@@ -5,7 +5,7 @@ add_library(etcdpp_ctl STATIC
   make_room_command.cc member_commands.cc member_load.cc member_replace_command.cc message_json.cc metrics_page.cc migrate_command.cc
   move_leader_command.cc past_changes.cc past_report.cc past_state.cc printer.cc protobuf_printer.cc put_load.cc recover_command.cc recover_report.cc
   resident_memory.cc restore_command.cc restore_flags.cc scratch_directory.cc session.cc shell_words.cc simple_printer.cc snapshot_commands.cc
-  snapshot_download.cc status_command.cc table_printer.cc temporary_member.cc text_columns.cc top_command.cc top_reading.cc txn_command.cc
+  snapshot_download.cc status_command.cc table_printer.cc text_columns.cc top_command.cc top_reading.cc txn_command.cc
   txn_grammar.cc utility_commands.cc watch_command.cc watch_exec.cc write_count.cc yaml_printer.cc zap_log.cc)
 target_include_directories(etcdpp_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(etcdpp_ctl PUBLIC etcdpp::client etcdpp::mvcc etcdpp::recovery etcdpp::server PRIVATE etcdpp::inspect etcdpp::kubernetes etcdpp::net etcdpp_options nlohmann_json::nlohmann_json)

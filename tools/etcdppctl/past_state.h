@@ -28,6 +28,8 @@ struct PastPoint {
   std::int64_t revision = 0;
   /// From what it was made.
   recovery::Way way{};
+  /// The entries about users and roles that were left out (server::Replay).
+  std::uint64_t user_changes = 0;
 };
 
 /// Revisions that follow each other, each of which can be made.

@@ -6,16 +6,15 @@
 #include <etcdpp/config/initial_cluster.h>
 #include <etcdpp/inspect/database/files.h>
 #include <etcdpp/inspect/database/hash_of_file.h>
-#include <etcdpp/recovery/errc.h>
+#include <etcdpp/recovery/entries.h>
 #include <etcdpp/recovery/restore.h>
-#include <etcdpp/recovery/working_member.h>
+#include <etcdpp/server/replay.h>
 
 #include "command.h"
 #include "go_text.h"
 #include "recover_report.h"
 #include "scratch_directory.h"
 #include "session.h"
-#include "temporary_member.h"
 
 namespace etcdpp::ctl {
 namespace {
@@ -28,7 +27,6 @@ struct Wish {
   std::string token;  ///< empty: a new one
   recovery::Format format = recovery::Format::kEtcdpp;
   std::uint64_t bump_revision = 0;
-  std::string etcdppd;
   bool dry_run = false;
 
   std::string directory_of(const std::string& name) const { return output + "/" + name + ".etcd"; }
@@ -58,7 +56,6 @@ Outcome<Wish> read_wish(Session& session) {
             .token = flags.text("initial-cluster-token"),
             .format = format == "etcd" ? recovery::Format::kEtcd : recovery::Format::kEtcdpp,
             .bump_revision = static_cast<std::uint64_t>(flags.integer("bump-revision")),
-            .etcdppd = flags.text("etcdppd").empty() ? etcdppd_beside_this_program() : flags.text("etcdppd"),
             .dry_run = flags.boolean("dry-run")};
   for (const std::string& directory : session.arguments()) {
     wish.directories.push_back(without_slash(directory));
@@ -114,27 +111,32 @@ class Recovery {
     };
   }
 
+  /// Writes the chosen database, with as many of the entries after it as can be applied.
   base::Result<> write_snapshot() {
     const recovery::Choice& choice = report_.choice;
-    if (!choice.parts.empty()) {
-      ETCDPP_ASSIGN(report_.not_applied, apply_entries());
-      if (report_.not_applied.empty()) return {};
-      if (!choice.database) return base::Error(recovery::Errc::kNoData, "there is no database, and the log cannot be applied: " + report_.not_applied);
+    if (choice.database) {
+      const auto copy = choice.salvage ? inspect::database::salvage_file : inspect::database::export_file;
+      ETCDPP_TRY(copy(env_, report_.members[choice.database->member].databases[choice.database->database].path, snapshot_, true, progress_));
     }
-    return recovery::write_chosen_database(env_, report_.members, choice, snapshot_, progress_);
+    if (choice.parts.empty()) return {};
+    const std::string directory = scratch_.path() + "/replay";
+    ETCDPP_TRY(apply_entries(directory));
+    return env_.remove_tree(directory);
   }
 
-  /// Saves a snapshot of the database with all entries, or returns the reason why the server refuses to apply them.
-  base::Result<std::string> apply_entries() {
-    if (report_.choice.voter == 0) return std::string("the database does not know any member that has a vote at the end of the log");
-    const std::string directory = scratch_.path() + "/member";
-    ETCDPP_TRY(recovery::write_working_member(env_, report_.members, report_.choice, directory, progress_));
-    ETCDPP_ASSIGN(const auto member, TemporaryMember::start({.program = wish_.etcdppd, .data_dir = directory, .log_file = scratch_.path() + "/etcdppd.log", .scratch = scratch_}));
-    if (const auto applied = member->await_applied(report_.choice.end.index, progress_); !applied) return applied.error().context;
-    ETCDPP_TRY(member->save_snapshot(snapshot_, progress_));
-    ETCDPP_TRY(member->stop());
-    ETCDPP_TRY(env_.remove_tree(directory));
-    return std::string();
+  base::Result<> apply_entries(const std::string& directory) {
+    const recovery::Choice& choice = report_.choice;
+    progress_.begin("applying entries", 0);
+    ETCDPP_ASSIGN(const auto replay, server::Replay::open({.env = env_, .clock = clock_, .directory = directory, .database = choice.database ? snapshot_ : ""}));
+    if (choice.database) ETCDPP_TRY(env_.remove(snapshot_));
+    for (const recovery::LogPart& part : choice.parts) {
+      const auto applied = recovery::visit_entries(env_, *report_.members[part.member].log, part, progress_, [&](const raft::Entry& entry) { return replay->apply(entry); });
+      if (applied) continue;
+      report_.not_applied = {.first = replay->index() + 1, .why = applied.error().message()};
+      break;
+    }
+    report_.user_changes = replay->user_changes();
+    return replay->save(snapshot_);
   }
 
   base::Result<> restore(const std::string& name, const std::vector<config::Url>& urls) {
@@ -230,8 +232,7 @@ Command recover_command() {
                     {"initial-cluster-token", 0, kText, "", "text that keeps the ids of this cluster apart from those of others (default: a new one)"},
                     {"bump-revision", 0, kInt, "1000000", "continue this many revisions above the old ones, which are marked as compacted; 0 keeps them"},
                     {"format", 0, kText, "etcdpp", "whose server will start from the directories: etcdpp or etcd"},
-                    {"dry-run", 0, kBool, "false", "show what would come out and what is lost, and leave nothing behind"},
-                    {"etcdppd", 0, kText, "", "the server that applies the log (default: the one beside this program, or in PATH)"}},
+                    {"dry-run", 0, kBool, "false", "show what would come out and what is lost, and leave nothing behind"}},
           .run = run_recover,
           .children = {},
           .group_flags = {},

@@ -77,7 +77,7 @@ std::vector<std::string> RecoverReport::damage() const {
 std::vector<std::string> RecoverReport::reasons() const {
   const MemberFiles& best = members[choice.member];
   std::vector<std::string> found;
-  if (not_applied.empty()) found.push_back(best.directory + " has the last entry that can be used: index " + std::to_string(choice.end.index) + " of term " + std::to_string(choice.end.term) + ".");
+  if (!not_applied) found.push_back(best.directory + " has the last entry that can be used: index " + std::to_string(choice.end.index) + " of term " + std::to_string(choice.end.term) + ".");
   if (!choice.database) {
     found.push_back("The database is built again from the first entry of the log.");
   } else {
@@ -86,18 +86,18 @@ std::vector<std::string> RecoverReport::reasons() const {
     found.push_back("The database comes from " + owner.directory + ", which had applied index " + std::to_string(database.state.consistent_index) + "." +
                     (choice.salvage ? " It is damaged, so only the rows that can be read are used." : ""));
   }
-  if (!not_applied.empty()) return found;
+  const raft::Index last = not_applied ? not_applied->first - 1 : choice.end.index;
   for (const recovery::LogPart& part : choice.parts)
-    found.push_back("The log of " + members[part.member].directory + " gives " + entries(part.first, part.last) + ".");
-  if (best.log && best.log->commit < choice.end.index && !choice.parts.empty())
+    if (part.first <= last) found.push_back("The log of " + members[part.member].directory + " gives " + entries(part.first, std::min(part.last, last)) + ".");
+  if (!not_applied && best.log && best.log->commit < choice.end.index && !choice.parts.empty())
     found.push_back("This member knew only of index " + std::to_string(best.log->commit) + " that it was committed. The entries after it count too, because writes among them may have been acknowledged.");
   return found;
 }
 
 std::vector<std::string> RecoverReport::losses() const {
   std::vector<std::string> found;
-  if (!not_applied.empty())
-    found.push_back("The new cluster lacks " + entries(choice.parts.front().first, choice.parts.back().last) + ", which cannot be applied: " + not_applied + ".");
+  if (not_applied) found.push_back("The new cluster lacks " + entries(not_applied->first, choice.end.index) + ", which cannot be applied: " + not_applied->why + ".");
+  if (user_changes > 0) found.push_back("The new cluster lacks " + count_of(user_changes, "change") + " of users or roles, which etcdpp cannot apply yet. No key depends on them.");
   if (choice.salvage) found.push_back("The rows of the damaged database that cannot be read are lost. `mvccdump verify` lists the damage.");
   std::uint64_t committed = 0;
   for (const MemberFiles& member : members) {

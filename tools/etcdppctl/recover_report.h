@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,8 +20,14 @@ struct NewDirectory {
 struct RecoverReport {
   std::vector<recovery::MemberFiles> members{};
   recovery::Choice choice{};
-  /// Why the entries after the database could not be applied, or empty.
-  std::string not_applied{};
+  /// The entries from `first` on could not be applied.
+  struct NotApplied {
+    raft::Index first = 0;
+    std::string why;
+  };
+  std::optional<NotApplied> not_applied{};
+  /// The entries about users and roles that were left out (server::Replay).
+  std::uint64_t user_changes = 0;
 
   // The new cluster. These are true for a dry run as well.
   std::int64_t old_revision = 0;

@@ -44,7 +44,7 @@ TEST_CASE("recover report: one follower has its row, and may lack writes that on
 
 TEST_CASE("recover report: entries that cannot be applied are lost, and it says why") {
   RecoverReport report = one_follower();
-  report.not_applied = "the reason";
+  report.not_applied = {.first = 111, .why = "the reason"};
   CHECK(says(report.losses(), "lacks entries 111 to 120, which cannot be applied: the reason."));
   CHECK_FALSE(says(report.reasons(), "gives"));
 }

@@ -1,6 +1,5 @@
 #include "scratch_directory.h"
 
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -61,10 +60,6 @@ void ScratchDirectory::watch(const std::stop_token& stop) {
 }
 
 void ScratchDirectory::end_by(int signal) const {
-  if (const pid_t process = process_) {
-    ::kill(process, SIGKILL);
-    ::waitpid(process, nullptr, 0);
-  }
   // The other threads may be writing to the directory. A new program in this process ends them, and then removes it.
   const std::string number = std::to_string(signal);
   ::execl("/bin/sh", "sh", "-c", "trap '' INT TERM HUP; rm -rf -- \"$1\"; trap - INT TERM HUP; kill -$2 $$", "sh", path_.c_str(), number.c_str(), nullptr);

@@ -1,8 +1,5 @@
 #pragma once
 
-#include <sys/types.h>
-
-#include <atomic>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -18,8 +15,8 @@ namespace etcdpp::ctl {
 
 /// A directory for unfinished work that disappears at the end, whatever the end is.
 ///
-/// SIGINT, SIGTERM and SIGHUP end the process at once, whatever it is doing; the directory is removed before, and a process that works
-/// in it is killed. After a SIGKILL the directory remains, and the next one with the same path removes it. A lock file keeps two
+/// SIGINT, SIGTERM and SIGHUP end the process at once, whatever it is doing; the directory is removed before.
+/// After a SIGKILL the directory remains, and the next one with the same path removes it. A lock file keeps two
 /// processes out of one directory.
 /// Threads: one owner, and one of its own that waits for a signal.
 class ScratchDirectory {
@@ -28,8 +25,6 @@ class ScratchDirectory {
   ~ScratchDirectory();
 
   const std::string& path() const { return path_; }
-  /// A process that must end before the directory is removed. 0 if there is none any more.
-  void set_process(pid_t process) { process_ = process; }
   /// Runs `work`, which a signal must not interrupt. The signal counts afterwards.
   base::Result<> without_interruption(const std::function<base::Result<>()>& work);
 
@@ -41,7 +36,6 @@ class ScratchDirectory {
   const std::string path_;
   std::unique_ptr<base::File> lock_;
   Interruption interruption_;
-  std::atomic<pid_t> process_ = 0;
   /// Held during what must not be interrupted.
   std::mutex busy_;
   std::jthread watcher_;

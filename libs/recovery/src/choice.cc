@@ -27,20 +27,6 @@ std::map<std::uint64_t, bool> votes_at_end(const std::vector<MemberFiles>& membe
   return votes;
 }
 
-/// The member that will apply the entries. The database must know it, and it must have a vote after the last entry.
-std::uint64_t find_voter(const std::vector<MemberFiles>& members, const Choice& choice) {
-  const auto votes = votes_at_end(members, choice);
-  const auto usable = [&](std::uint64_t id) {
-    if (const auto vote = votes.find(id); vote == votes.end() || !vote->second) return false;
-    if (!choice.database) return true;
-    const auto& known = members[choice.database->member].databases[choice.database->database].state.members;
-    return std::ranges::find(known, id, &inspect::database::MemberRow::id) != known.end();
-  };
-  if (const std::uint64_t own = members[choice.member].member_id(); usable(own)) return own;
-  const auto other = std::ranges::find_if(votes, [&](const auto& vote) { return usable(vote.first); });
-  return other == votes.end() ? 0 : other->first;
-}
-
 /// The best database, sound or damaged, from which the end can be reached.
 std::optional<Choice> begin_with_database(const std::vector<MemberFiles>& members, const End& end, const Chain& chain, bool damaged) {
   std::optional<Choice> best;
@@ -53,7 +39,7 @@ std::optional<Choice> begin_with_database(const std::vector<MemberFiles>& member
       if (best && (place < best_place || (place == best_place && member != end.member))) continue;
       best_place = place;
       best = Choice{.member = end.member, .end = end.place, .database = DatabaseChoice{member, i}, .salvage = damaged,
-                    .parts = place == end.place ? std::vector<LogPart>() : chain.after(place.index), .voter = 0, .newest = {}};
+                    .parts = place == end.place ? std::vector<LogPart>() : chain.after(place.index), .newest = {}};
     }
   }
   return best;
@@ -61,7 +47,7 @@ std::optional<Choice> begin_with_database(const std::vector<MemberFiles>& member
 
 std::optional<Choice> begin_with_log(const End& end, const Chain& chain) {
   if (chain.empty() || chain.first() != 1 || chain.oldest().restored) return std::nullopt;
-  return Choice{.member = end.member, .end = end.place, .database = {}, .salvage = false, .parts = chain.after(0), .voter = 0, .newest = {}};
+  return Choice{.member = end.member, .end = end.place, .database = {}, .salvage = false, .parts = chain.after(0), .newest = {}};
 }
 
 }  // namespace
@@ -75,7 +61,6 @@ base::Result<Choice> choose(const std::vector<MemberFiles>& members) {
     if (!choice) choice = begin_with_database(members, end, chain, true);
     if (!choice) continue;
     choice->newest = ends.front().place;
-    choice->voter = find_voter(members, *choice);
     return *std::move(choice);
   }
   std::string names;

@@ -53,7 +53,6 @@ TEST_CASE("recovery choice: a newer term wins over a longer log, and entries beh
   CHECK(choice.end == Place{3, 70});
   CHECK(choice.database->member == 1);
   CHECK(text_of(choice.parts) == "1:53-70 ");
-  CHECK(choice.voter == 2);
 }
 
 TEST_CASE("recovery choice: the entries that one log has lost come from another one") {
@@ -85,10 +84,6 @@ TEST_CASE("recovery choice: a damaged database is replaced by that of another me
   Choice choice = must_choose(members);
   CHECK_FALSE(choice.database);
   CHECK(text_of(choice.parts) == "0:1-100 ");
-  CHECK(choice.voter == 0);  // no entry here adds a member
-
-  members[0].log->changes = {{{1, 1}, raft::ConfChangeType::kAddNode, 1}};
-  CHECK(must_choose(members).voter == 1);
 
   members[0].log->restored = members[1].log->restored = true;
   choice = must_choose(members);
@@ -111,14 +106,6 @@ TEST_CASE("recovery choice: a database of another history is not continued") {
   const Choice choice = must_choose(members);
   CHECK(choice.database->member == 0);
   CHECK(text_of(choice.parts) == "0:51-99 ");
-}
-
-TEST_CASE("recovery choice: a removed member or a learner does not apply the entries") {
-  std::vector<MemberFiles> members{member_with(1, {{1, 50, 1}})};
-  add_database(members[0], {1, 10});
-  members[0].databases[0].state.members[1].is_learner = true;
-  members[0].log->changes = {{{1, 20}, raft::ConfChangeType::kRemoveNode, 1}};
-  CHECK(must_choose(members).voter == 3);
 }
 
 TEST_CASE("recovery choice: without a beginning there is an error that names the directories") {

@@ -1,7 +1,7 @@
 #include <etcdpp/recovery/survey.h>
 
+#include <etcdpp/recovery/entries.h>
 #include <etcdpp/recovery/errc.h>
-#include <etcdpp/recovery/working_member.h>
 #include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/wal.h>
 #include <support/fault_env.h>
@@ -33,7 +33,7 @@ base::Result<std::vector<MemberFiles>> survey_of(base::Env& env, const std::vect
 
 }  // namespace
 
-TEST_CASE("recovery survey: a log without a database, and the working member that is made from it") {
+TEST_CASE("recovery survey: a log without a database, and the entries that it gives") {
   test::FaultEnv env;
   write_log(env, "/m1");
   const auto members = survey_of(env, {"/m1"});
@@ -52,14 +52,15 @@ TEST_CASE("recovery survey: a log without a database, and the working member tha
 
   auto choice = choose(*members);
   REQUIRE(choice.has_value());
-  choice->voter = kOwner.node_id;
+  REQUIRE(choice->parts.size() == 1);
   base::ProgressBar progress;
-  REQUIRE(write_working_member(env, *members, *choice, "/work", progress));
-  const auto read = wal::read_all(env, wal::wal_directory("/work"), {});
-  REQUIRE(read.has_value());
-  REQUIRE(read->entries.size() == 40);
-  for (raft::Index i = 1; i <= 40; ++i) CHECK(read->entries[i - 1] == entry(i < 26 ? 1 : 2, i));
-  CHECK(read->hard_state.commit == 40);
+  std::vector<raft::Entry> read;
+  REQUIRE(visit_entries(env, *files.log, choice->parts.front(), progress, [&read](const raft::Entry& next) -> base::Result<> {
+    read.push_back(next);
+    return {};
+  }));
+  REQUIRE(read.size() == 40);
+  for (raft::Index i = 1; i <= 40; ++i) CHECK(read[i - 1] == entry(i < 26 ? 1 : 2, i));
 }
 
 TEST_CASE("recovery survey: of a torn log, everything before and behind the damage is read") {

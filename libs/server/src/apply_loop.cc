@@ -258,6 +258,7 @@ void ApplyLoop::apply_request(const raft::Entry& entry, const etcdserverpb::Inte
   }
   // Only etcd's members accept such requests for now. Without them, this member would differ from the others.
   if (!applied.response && applied.response.error().code == Errc::kNotSupportedYet) {
+    if (ports_.on_user_change && !request.has_auth_enable()) return ports_.on_user_change();
     ports_.failure.report("committed entry cannot be applied",
                           base::Error(Errc::kNotSupportedYet, fmt::format("entry {} changes users or roles, which etcdpp does not have yet; replace this member by one of "
                                                                           "etcd (etcdctl member remove {}, and then member add)", entry.index, base::hex(state_->local_member_id))));

@@ -92,6 +92,8 @@ class ApplyLoop {
     std::string wal_directory{};
     /// The value of --force-skip-entry: the entry to skip if it cannot be applied. 0 means none.
     std::uint64_t skipped_entry = 0;
+    /// If this is set, a change of users or roles does not stop the loop: it is left out, and this is called. AuthEnable always stops it.
+    std::function<void()> on_user_change{};
   };
 
   ApplyLoop(ApplyState state, std::string storage_version, Ports ports);

@@ -7,6 +7,7 @@
 #include <etcdpp/exchange/export.h>
 #include <etcdpp/exchange/import.h>
 
+#include "apply/requests.h"
 #include "apply_loop.h"
 #include "errc.h"
 #include "request_id.h"
@@ -71,8 +72,11 @@ class Replay::State {
 
   std::uint64_t index() const { return loop_->applied_index(); }
   std::int64_t revision() const { return applied_->store.revision(); }
+  std::uint64_t user_changes() const { return user_changes_; }
 
   base::Result<> save(const std::string& path) {
+    // An entry that is refused changes nothing, but one that the database has failed on may be half applied.
+    if (const auto why = failure_.error(); why && is_fatal(*why)) return *why;
     for (bool did = true; did;) {
       did = loop_->step();
       did |= applied_->backend->freeze();
@@ -102,7 +106,8 @@ class Replay::State {
             .on_membership = [](const Membership&) {},
             .on_removed = [] {},
             .raise_no_space = [](std::move_only_function<void()>) {},
-            .wake_commit = [this] { commit_due_ = true; }};
+            .wake_commit = [this] { commit_due_ = true; },
+            .on_user_change = [this] { ++user_changes_; }};
   }
 
   base::Result<> commit() {
@@ -115,7 +120,7 @@ class Replay::State {
   base::Error refused(const raft::Entry& entry) const {
     const std::string which = "entry " + std::to_string(entry.index);
     const auto why = failure_.error();
-    if (why && why->code == Errc::kNotSupportedYet) return {Errc::kNotSupportedYet, which + " changes users or roles; the revisions before it can be restored"};
+    if (why && why->code == Errc::kNotSupportedYet) return {Errc::kNotSupportedYet, which + " enables authentication; the revisions before it can be restored"};
     return {Errc::kMalformedEntry, which + " cannot be applied; `waldump --index " + std::to_string(entry.index) + "` shows it, and the revisions before it can be restored"};
   }
 
@@ -134,6 +139,7 @@ class Replay::State {
   Failure failure_{base::null_logger(), {}};
   MemberState member_;
   bool commit_due_ = false;
+  std::uint64_t user_changes_ = 0;
   std::unique_ptr<ApplyLoop> loop_;
 };
 
@@ -149,6 +155,7 @@ base::Result<std::unique_ptr<Replay>> Replay::open(const Options& options) {
 base::Result<> Replay::apply(const raft::Entry& entry) { return state_->apply(entry); }
 std::uint64_t Replay::index() const { return state_->index(); }
 std::int64_t Replay::revision() const { return state_->revision(); }
+std::uint64_t Replay::user_changes() const { return state_->user_changes(); }
 base::Result<> Replay::save(const std::string& path) { return state_->save(path); }
 
 }  // namespace etcdpp::server

@@ -34,8 +34,6 @@ struct Choice {
   bool salvage = false;
   /// Without a gap, from the first entry after the database to `end`. Empty if the database has applied all of them.
   std::vector<LogPart> parts;
-  /// A member that the database knows, and that has a vote at the end. 0 if there is none; then nobody can apply the parts.
-  std::uint64_t voter = 0;
   /// The highest place that any of the files has. If it is above `end`, entries between the two are missing everywhere.
   Place newest;
 };

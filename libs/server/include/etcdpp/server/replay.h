@@ -12,7 +12,7 @@
 namespace etcdpp::server {
 
 /// Applies entries of a log to a database exactly as a member does, but without a cluster, a log of its own, and clients. It stops
-/// where its caller stops. `etcdppctl restore` finds the state at a revision or an index with it.
+/// where its caller stops. `etcdppctl restore` finds the state at a revision or an index with it, and `recover` the last state.
 ///
 ///     ETCDPP_ASSIGN(const auto replay, Replay::open(options));
 ///     while (replay->revision() < wanted) ETCDPP_TRY(replay->apply(next_entry()));
@@ -39,6 +39,8 @@ class Replay {
   /// The last entry that was applied, and the revision after it.
   std::uint64_t index() const;
   std::int64_t revision() const;
+  /// How many changes of users or roles were left out. etcdpp cannot apply them yet. While authentication is off, no key depends on them.
+  std::uint64_t user_changes() const;
 
   /// Writes the present state into a new file, as `snapshot save` does.
   base::Result<> save(const std::string& path);
