@@ -12,14 +12,14 @@ namespace etcdpp::recovery {
 
 namespace {
 
-/// The members after the last entry, and whether each of them has a vote.
-std::map<std::uint64_t, bool> votes_at_end(const std::vector<MemberFiles>& members, const Choice& choice) {
+/// The members after the entry `last`, and whether each of them has a vote.
+std::map<std::uint64_t, bool> votes_after(const std::vector<MemberFiles>& members, const Choice& choice, raft::Index last) {
   std::map<std::uint64_t, bool> votes;
   if (choice.database)
     for (const auto& member : members[choice.database->member].databases[choice.database->database].state.members) votes[member.id] = !member.is_learner;
   for (const LogPart& part : choice.parts) {
     for (const MemberChange& change : members[part.member].log->changes) {
-      if (change.place.index < part.first || change.place.index > part.last) continue;
+      if (change.place.index < part.first || change.place.index > std::min(part.last, last)) continue;
       if (change.type == raft::ConfChangeType::kRemoveNode) votes.erase(change.member_id);
       else if (change.type != raft::ConfChangeType::kUpdateNode) votes[change.member_id] = change.type == raft::ConfChangeType::kAddNode;
     }
@@ -70,19 +70,26 @@ base::Result<Choice> choose(const std::vector<MemberFiles>& members) {
 
 Completeness completeness(const std::vector<MemberFiles>& members, const Choice& choice) {
   std::set<std::uint64_t> logs;
+  raft::Index committed = 0;
   for (const MemberFiles& member : members) {
+    if (member.log) committed = std::max(committed, member.log->commit);
     if (!member.log || !member.log->damage.empty()) continue;
     // A log that ends before its database has lost synced entries, and perhaps more than the database knows.
     const DatabaseFacts* own = member.newest_database();
     if (!own || !member.log->end() || own->state.consistent_index <= member.log->end()->index) logs.insert(member.log->member_id);
   }
-  Completeness result;
-  for (const auto& [id, vote] : votes_at_end(members, choice)) {
-    if (!vote) continue;
-    ++result.voters;
-    if (logs.contains(id)) ++result.logs;
-  }
-  return result;
+  const auto count_after = [&](raft::Index last) {
+    Completeness result;
+    for (const auto& [id, vote] : votes_after(members, choice, last)) {
+      if (!vote) continue;
+      ++result.voters;
+      if (logs.contains(id)) ++result.logs;
+    }
+    return result;
+  };
+  // The others may have gone on without a change of the members that is not known to be committed.
+  const Completeness before = count_after(committed);
+  return before.voters > 0 && !before.certain() ? before : count_after(choice.end.index);
 }
 
 }  // namespace etcdpp::recovery

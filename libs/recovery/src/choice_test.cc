@@ -108,6 +108,15 @@ TEST_CASE("recovery choice: a database of another history is not continued") {
   CHECK(text_of(choice.parts) == "0:51-99 ");
 }
 
+TEST_CASE("recovery choice: a removal that is not committed does not make one log of three enough") {
+  std::vector<MemberFiles> members{member_with(1, {{1, 50, 1}}, 49)};
+  add_database(members[0], {1, 10});
+  members[0].log->changes = {{{1, 50}, raft::ConfChangeType::kRemoveNode, 3}};
+  CHECK_FALSE(completeness(members, must_choose(members)).certain());
+  members[0].log->commit = 50;
+  CHECK(completeness(members, must_choose(members)).certain());
+}
+
 TEST_CASE("recovery choice: without a beginning there is an error that names the directories") {
   const auto choice = choose({member_with(1, {{40, 50, 1}})});
   REQUIRE_FALSE(choice);
