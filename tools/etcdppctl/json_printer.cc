@@ -150,8 +150,10 @@ class JsonPrinter final : public Printer {
         const recovery::Place end = files.log->end().value_or(recovery::Place{});
         member.raw("lastTerm", std::to_string(end.term)).raw("lastIndex", std::to_string(end.index)).raw("commitIndex", std::to_string(files.log->commit));
       }
-      if (const recovery::DatabaseFacts* database = files.newest_database())
+      if (const recovery::DatabaseFacts* database = files.newest_database()) {
         member.raw("consistentIndex", std::to_string(database->state.consistent_index)).number("revision", database->state.revision);
+        if (database->hash) member.number("hash", *database->hash);
+      }
       return member.str();
     });
     const std::string created = array(report.created, [](const NewDirectory& directory) {

@@ -27,6 +27,7 @@ std::string state_of(const MemberFiles& member) {
   else if (!member.log->damage.empty()) add("damaged log");
   if (!database) add("no database");
   else if (!database->state.damage.empty()) add("damaged database");
+  else if (database->disputed) add("other keys");
   else if (member.log && member.log->end() && member.log->end()->index < database->state.consistent_index) add("log ends before database");
   return state.empty() ? "sound" : state;
 }
@@ -57,6 +58,7 @@ std::vector<std::vector<std::string>> RecoverReport::rows() const {
     const DatabaseFacts* database = member.newest_database();
     row.push_back(database ? std::to_string(database->state.consistent_index) : "-");
     row.push_back(database ? std::to_string(database->state.revision) : "-");
+    row.push_back(database && database->hash ? std::to_string(*database->hash) : "-");
     row.push_back(state_of(member));
     rows.push_back(std::move(row));
   }
@@ -68,8 +70,10 @@ std::vector<std::string> RecoverReport::damage() const {
   for (const MemberFiles& member : members) {
     found.insert(found.end(), member.unreadable.begin(), member.unreadable.end());
     if (member.log && !member.log->damage.empty()) found.push_back("The log of " + member.directory + " is damaged: " + member.log->damage + ".");
-    for (const DatabaseFacts& database : member.databases)
+    for (const DatabaseFacts& database : member.databases) {
       if (!database.state.damage.empty()) found.push_back("The database " + database.path + " is damaged: " + database.state.damage + ".");
+      if (database.disputed) found.push_back("The keys in " + database.path + " differ from those of another database at the same revision. `mvccdump diff` shows how.");
+    }
   }
   return found;
 }
@@ -98,6 +102,8 @@ std::vector<std::string> RecoverReport::losses() const {
   std::vector<std::string> found;
   if (not_applied) found.push_back("The new cluster lacks " + entries(not_applied->first, choice.end.index) + ", which cannot be applied: " + not_applied->why + ".");
   if (user_changes > 0) found.push_back("The new cluster lacks " + count_of(user_changes, "change") + " of users or roles, which etcdpp cannot apply yet. No key depends on them.");
+  if (choice.database && members[choice.database->member].databases[choice.database->database].disputed)
+    found.push_back("Some values may be wrong: the databases disagree, and no majority confirms the one that is used. If another one is right, name only its directory.");
   if (choice.salvage) found.push_back("The rows of the damaged database that cannot be read are lost. `mvccdump verify` lists the damage.");
   std::uint64_t committed = 0;
   for (const MemberFiles& member : members) {

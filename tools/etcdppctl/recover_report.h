@@ -49,7 +49,7 @@ struct RecoverReport {
   std::vector<std::string> losses() const;
 };
 
-inline const std::vector<std::string> kRecoverHeadings{"DIRECTORY", "NAME", "ID", "LAST TERM", "LAST INDEX", "COMMITTED", "DB INDEX", "REVISION", "STATE"};
+inline const std::vector<std::string> kRecoverHeadings{"DIRECTORY", "NAME", "ID", "LAST TERM", "LAST INDEX", "COMMITTED", "DB INDEX", "REVISION", "HASH", "STATE"};
 
 /// Everything but the table.
 std::string recover_text(const RecoverReport& report);

@@ -34,7 +34,7 @@ bool says(const std::vector<std::string>& sentences, const std::string& words) {
 
 TEST_CASE("recover report: one follower has its row, and may lack writes that only others had") {
   const RecoverReport report = one_follower();
-  CHECK(report.rows() == std::vector<std::vector<std::string>>{{"m3.etcd", "m3", "3", "4", "120", "117", "110", "90", "sound"}});
+  CHECK(report.rows() == std::vector<std::vector<std::string>>{{"m3.etcd", "m3", "3", "4", "120", "117", "110", "90", "-", "sound"}});
   CHECK(report.damage().empty());
   CHECK(says(report.reasons(), "gives entries 111 to 120."));
   CHECK(says(report.reasons(), "knew only of index 117"));

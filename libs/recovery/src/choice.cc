@@ -27,18 +27,25 @@ std::map<std::uint64_t, bool> votes_after(const std::vector<MemberFiles>& member
   return votes;
 }
 
-/// The best database, sound or damaged, from which the end can be reached.
-std::optional<Choice> begin_with_database(const std::vector<MemberFiles>& members, const End& end, const Chain& chain, bool damaged) {
+enum class Condition { kSound, kDisputed, kDamaged };
+
+Condition condition_of(const DatabaseFacts& database) {
+  if (!database.state.damage.empty()) return Condition::kDamaged;
+  return database.disputed ? Condition::kDisputed : Condition::kSound;
+}
+
+/// The best database in this condition from which the end can be reached.
+std::optional<Choice> begin_with_database(const std::vector<MemberFiles>& members, const End& end, const Chain& chain, Condition condition) {
   std::optional<Choice> best;
   Place best_place;
   for (std::size_t member = 0; member < members.size(); ++member) {
     for (std::size_t i = 0; i < members[member].databases.size(); ++i) {
       const DatabaseFacts& database = members[member].databases[i];
       const Place place = database.place();
-      if (database.state.damage.empty() == damaged || (place != end.place && !chain.continues(place))) continue;
+      if (condition_of(database) != condition || (place != end.place && !chain.continues(place))) continue;
       if (best && (place < best_place || (place == best_place && member != end.member))) continue;
       best_place = place;
-      best = Choice{.member = end.member, .end = end.place, .database = DatabaseChoice{member, i}, .salvage = damaged,
+      best = Choice{.member = end.member, .end = end.place, .database = DatabaseChoice{member, i}, .salvage = condition == Condition::kDamaged,
                     .parts = place == end.place ? std::vector<LogPart>() : chain.after(place.index), .newest = {}};
     }
   }
@@ -56,9 +63,10 @@ base::Result<Choice> choose(const std::vector<MemberFiles>& members) {
   const std::vector<End> ends = possible_ends(members);
   for (const End& end : ends) {
     const Chain chain(members, end.member, end.place);
-    std::optional<Choice> choice = begin_with_database(members, end, chain, false);
+    std::optional<Choice> choice = begin_with_database(members, end, chain, Condition::kSound);
     if (!choice) choice = begin_with_log(end, chain);
-    if (!choice) choice = begin_with_database(members, end, chain, true);
+    if (!choice) choice = begin_with_database(members, end, chain, Condition::kDisputed);
+    if (!choice) choice = begin_with_database(members, end, chain, Condition::kDamaged);
     if (!choice) continue;
     choice->newest = ends.front().place;
     return *std::move(choice);

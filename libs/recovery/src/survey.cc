@@ -12,6 +12,7 @@
 #include <etcdpp/wal/record_data.h>
 #include <etcdpp/wal/wal.h>
 
+#include "disputes.h"
 #include "look_at.h"
 #include "stopped_member.h"
 
@@ -238,6 +239,7 @@ base::Result<std::vector<MemberFiles>> survey(base::Env& env, const std::vector<
     members.push_back(std::move(files));
   }
   ETCDPP_TRY(check_one_cluster(members));
+  find_disputes(env, members, progress);
   return members;
 }
 

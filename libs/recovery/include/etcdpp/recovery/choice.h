@@ -43,8 +43,8 @@ struct Choice {
 /// The log with the last entry wins, as in an election of raft. All its entries count, also those that the member did not know to be
 /// committed, because an acknowledged write may be among them. (`--force-new-cluster` would drop them.) If two logs have the same entry,
 /// they agree in everything before it. So an entry that one log has lost comes from another one, and any database of the cluster fits if
-/// the entries after it are there. Sound databases come first, then the log from its first entry on, and damaged databases last. If
-/// nothing leads to the last entry, the next best end is tried.
+/// the entries after it are there. Sound databases come first, then the log from its first entry on, then disputed databases, and damaged
+/// ones last. If nothing leads to the last entry, the next best end is tried.
 /// Errors: kNoData if there is nothing to begin with.
 base::Result<Choice> choose(const std::vector<MemberFiles>& members);
 

@@ -66,6 +66,10 @@ struct LogFacts {
 struct DatabaseFacts {
   std::string path;
   inspect::database::FileState state;
+  /// What HashKV answers at the last revision. survey() computes it for sound databases.
+  std::optional<std::uint32_t> hash{};
+  /// Another database has other keys at the same revision, and no majority of them agrees with this one.
+  bool disputed = false;
   Place place() const { return {state.term, state.consistent_index}; }
 };
 
@@ -87,7 +91,7 @@ struct MemberFiles {
 /// Looks at the data directories of stopped members, of etcd or etcdpp, in any state of damage. `etcdppctl recover` begins with this.
 ///
 /// The directories are not changed. What can be read of a damaged log is copied into the directory `scratch`, which the caller has
-/// created and removes. Memory: four bytes for each entry. Threads: one.
+/// created and removes. Memory: four bytes for each entry, and the key index of one database. Threads: one.
 /// Errors: kRunning if a member uses a directory, kNoData if a directory has neither a log nor a database, kOtherCluster if two of the
 /// directories belong to different clusters, or to two that have begun with the same snapshot. The message names the directories.
 base::Result<std::vector<MemberFiles>> survey(base::Env& env, const std::vector<std::string>& directories, const std::string& scratch, base::ProgressBar& progress);
