@@ -61,6 +61,8 @@ Outcome<Wish> read_wish(Session& session) {
     wish.directories.push_back(without_slash(directory));
     if (std::ranges::count(wish.directories, wish.directories.back()) > 1) return fail(kBadArgs, base::printable(directory) + " is named twice");
   }
+  if (base::posix_env().exists(wish.output) && !base::posix_env().list(wish.output))
+    return fail(kError, base::printable(wish.output) + " is no directory that can be read; choose another --output");
   for (const auto& [name, urls] : wish.cluster) {
     if (name.find('/') != std::string::npos) return fail(kBadArgs, "--initial-cluster: the name " + go_quote(name) + " cannot be the name of a directory");
     if (const std::string path = wish.directory_of(name); base::posix_env().exists(path))
@@ -90,6 +92,8 @@ class Recovery {
     ETCDPP_ASSIGN(const auto count, inspect::database::count_keys(env_, snapshot_, progress_));
     report_.keys = count.keys;
     report_.old_revision = count.revision;
+    ETCDPP_ASSIGN(const auto old, inspect::database::hash_of_file(env_, snapshot_, 0, progress_));
+    old_hash_ = old.hash;
     for (const auto& [name, urls] : wish_.cluster) {
       // All members are equal, so one tells what a dry run needs to know.
       if (!wish_.dry_run || report_.created.empty()) ETCDPP_TRY(restore(name, urls));
@@ -152,17 +156,20 @@ class Recovery {
                                                                         .data_dir = unpublished(name),
                                                                         .wal_dir = "",
                                                                         .format = wish_.format,
-                                                                        .bump_revision = wish_.bump_revision},
+                                                                        .bump_revision = wish_.bump_revision,
+                                                                        .clear_alarms = true},
                                                                        shown()));
     report_.revision = restored.revision;
+    report_.cleared_alarms = restored.cleared_alarms;
     report_.auth_needs_etcd = restored.auth_enabled && wish_.format == recovery::Format::kEtcdpp;
     return {};
   }
 
-  /// With the old token and the old addresses, the cluster would get its old id, and old members could join it.
+  /// With the old token and the old addresses, the cluster would get its old id, and old members could join it. The hash keeps two
+  /// clusters apart that had the same id.
   std::string token() const {
     if (!wish_.token.empty()) return wish_.token;
-    return "recovered-" + hex(report_.members.front().cluster_id()) + "-" + std::to_string(report_.choice.end.index);
+    return "recovered-" + hex(report_.members.front().cluster_id()) + "-" + std::to_string(report_.choice.end.index) + "-" + std::to_string(old_hash_);
   }
 
   std::string start_command(const std::string& name, const std::vector<config::Url>& urls) const {
@@ -193,6 +200,7 @@ class Recovery {
   base::ProgressBar& progress_;
   const std::string snapshot_ = scratch_.path() + "/snapshot.db";
   const std::string new_ = scratch_.path() + "/new";
+  std::uint32_t old_hash_ = 0;  // before the revision is raised
   RecoverReport report_;
 };
 

@@ -95,6 +95,7 @@ std::vector<std::string> RecoverReport::reasons() const {
     if (part.first <= last) found.push_back("The log of " + members[part.member].directory + " gives " + entries(part.first, std::min(part.last, last)) + ".");
   if (!not_applied && best.log && best.log->commit < choice.end.index && !choice.parts.empty())
     found.push_back("This member knew only of index " + std::to_string(best.log->commit) + " that it was committed. The entries after it count too, because writes among them may have been acknowledged.");
+  if (cleared_alarms > 0) found.push_back("The old cluster had " + count_of(cleared_alarms, "alarm") + " (NOSPACE or CORRUPT). The new one begins without any.");
   return found;
 }
 
@@ -117,6 +118,8 @@ std::vector<std::string> RecoverReport::losses() const {
   if (!complete.certain())
     found.push_back("Writes may be missing that no directory here has: the cluster had " + count_of(complete.voters, "member") + " with a vote, and there is " +
                     (complete.logs == 0 ? "no sound log" : "only " + count_of(complete.logs, "sound log")) + " of them. If you find the directory of another member, name it too.");
+  for (const MemberFiles& member : members)
+    if (!complete.certain() && !member.log) found.push_back(member.directory + " has no log. If the member had a --wal-dir, copy that to " + member.directory + "/member/wal.");
   return found;
 }
 

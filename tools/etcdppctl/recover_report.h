@@ -33,6 +33,7 @@ struct RecoverReport {
   std::int64_t old_revision = 0;
   std::int64_t revision = 0;
   std::uint64_t keys = 0;
+  std::uint64_t cleared_alarms = 0;
   /// What `etcdppctl hashkv` shows for each of the new directories.
   std::uint32_t hash = 0;
   std::vector<NewDirectory> created{};

@@ -121,7 +121,8 @@ Outcome<> run_past_restore(Session& session) {
   while (options->data_dir.size() > 1 && options->data_dir.ends_with('/')) options->data_dir.pop_back();
   // Nobody should wait for what must fail.
   if (const auto member = recovery::new_member(options->member, options->resolve); !member) return fail(kError, base::printable(member.error().message()));
-  if (const auto names = base::posix_env().list(options->data_dir); !wish->dry_run && names && !names->empty())
+  const bool would_write = wish->state.revision || wish->state.time;
+  if (const auto names = base::posix_env().list(options->data_dir); would_write && names && !names->empty())
     return fail(kError, base::printable(options->data_dir) + " exists already, and nothing is overwritten; choose another --data-dir");
   base::ProgressBar progress(clock, base::ProgressBar::standard_error());
   const auto scratch = ScratchDirectory::create(options->data_dir + ".replaying");

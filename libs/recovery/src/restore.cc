@@ -105,7 +105,11 @@ base::Result<Restored> restore(const RestoreOptions& options, const Progress& pr
     ETCDPP_TRY(check_version(options.snapshot, import->facts().storage_version.value_or("")));
     Copy copy(*directory, options.bump_revision);
     base::Result<> go_on;
-    const auto add = [&](Bucket bucket, base::BytesView key, base::BytesView value) { return go_on ? copy.add(bucket, key, value) : go_on; };
+    const auto add = [&](Bucket bucket, base::BytesView key, base::BytesView value) {
+      const bool cleared = options.clear_alarms && bucket == Bucket::kAlarm;
+      restored.cleared_alarms += cleared;
+      return go_on && !cleared ? copy.add(bucket, key, value) : go_on;
+    };
     const auto tell = [&](std::uint64_t done, std::uint64_t total) { if (progress) go_on = progress(done, total); };
     ETCDPP_TRY(import->copy_to(add, tell));
     ETCDPP_TRY(copy.end_keys());

@@ -218,7 +218,7 @@ base::Result<> check_one_cluster(const std::vector<MemberFiles>& members) {
         const auto place = members[j].log && other.log ? first_difference(*members[j].log, *other.log) : std::nullopt;
         if (!place) continue;
         return base::Error(Errc::kOtherCluster, members[j].directory + " and " + other.directory + " have different entries with the index " + std::to_string(place->index) + " of term " +
-                                                    std::to_string(place->term) + ", although both belong to cluster " + base::hex(a) + ". So two clusters have been started from one snapshot. Name only the "
+                                                    std::to_string(place->term) + ", although both belong to cluster " + base::hex(a) + ". So two clusters have been started from one snapshot, or one by --force-new-cluster. Name only the "
                                                     "directories of one, and then recover the other into another --output; the two get different ids");
       }
       continue;

@@ -29,6 +29,8 @@ struct RestoreOptions {
   /// Continues so many revisions above the snapshot, and marks everything below as compacted. Clients that have seen
   /// newer revisions than the snapshot's then learn that their watches cannot continue. 0 does neither.
   std::uint64_t bump_revision = 0;
+  /// Leaves out the alarms. They name members of the old cluster, and would make the new one refuse writes.
+  bool clear_alarms = false;
   /// Does everything but give the directory its name. Afterwards, nothing of it is left.
   bool dry_run = false;
   /// Whether to compute the hash in a second thread. The result is the same.
@@ -42,6 +44,7 @@ struct Restored {
   /// The revision at which the new cluster begins.
   std::int64_t revision = 0;
   std::uint64_t rows = 0;
+  std::uint64_t cleared_alarms = 0;
   /// Empty if etcd 3.5 or older has written the snapshot.
   std::string storage_version;
   bool auth_enabled = false;
