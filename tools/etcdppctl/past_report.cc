@@ -50,6 +50,7 @@ std::vector<std::string> PastReport::reasons() const {
 
 std::vector<std::string> PastReport::notes() const {
   std::vector<std::string> found = history.left_out;
+  found.insert(found.end(), doubts.begin(), doubts.end());
   const recovery::Times& times = history.times;
   if (moment && !times.after)
     found.push_back("The archives know no later time than " + utc(*moment) + ". If the log has later changes, `--to-revision` reaches them.");

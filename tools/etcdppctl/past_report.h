@@ -20,6 +20,8 @@ struct PastReport {
   std::optional<wal::Moment> moment{};
   /// Only a dry run finds out what else could be restored.
   std::vector<RevisionRange> ranges{};
+  /// About snapshots that may not belong to the logs.
+  std::vector<std::string> doubts{};
   bool dry_run = false;
   std::string directory{};
   /// How to start the new member.

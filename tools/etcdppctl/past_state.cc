@@ -76,6 +76,27 @@ base::Result<std::unique_ptr<server::Replay>> PastStates::follow(const Way& way,
   return replay;
 }
 
+base::Result<std::vector<std::string>> PastStates::check_snapshots() {
+  const auto is_snapshot = [this](const Way& way) { return way.database && !history_.members[way.database->member].log; };
+  const auto path = [this](const Way& way) { return history_.members[way.database->member].databases[way.database->database].path; };
+  std::vector<std::string> doubts;
+  for (const Way& way : ways_) {
+    if (!is_snapshot(way) || way.parts.empty()) continue;
+    const std::string& log = history_.members[way.parts.front().member].directory;
+    const auto witness = std::ranges::find_if(ways_, [&](const Way& other) {
+      return other.database && !is_snapshot(other) && other.begin.index >= way.begin.index && other.begin.index <= way.end();
+    });
+    const auto replay = witness == ways_.end() ? base::Error(recovery::Errc::kNoData) : follow(way, {.index = witness->begin.index});
+    if (!replay) {
+      doubts.push_back("No later database confirms that the log in " + log + " continues " + path(way) + ". If the cluster was restored after that snapshot was saved, it does not, and the result is wrong.");
+    } else if ((*replay)->revision() != witness->revision) {
+      return base::Error(recovery::Errc::kOtherCluster, "the log in " + log + " does not continue " + path(way) + ": together they lead to revision " + std::to_string((*replay)->revision()) + ", where " +
+                                                            path(*witness) + " has " + std::to_string(witness->revision) + ". The cluster has probably been restored since; name a newer snapshot");
+    }
+  }
+  return doubts;
+}
+
 base::Result<PastPoint> PastStates::make(const PastTarget& target, const std::string& snapshot) {
   raft::Index tried = 0;
   const auto try_way = [&](const Way& way) -> base::Result<std::optional<PastPoint>> {

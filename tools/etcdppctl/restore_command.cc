@@ -71,6 +71,7 @@ base::Result<PastReport> find_state(const PastWish& wish, const recovery::Restor
   report.dry_run = wish.dry_run;
   ETCDPP_ASSIGN(report.history, recovery::read_history(env, wish.paths, wish.state, how_much, scratch, progress));
   PastStates states(env, options.clock, report.history, scratch, progress);
+  ETCDPP_ASSIGN(report.doubts, states.check_snapshots());
   if (wish.state.revision || wish.state.time) {
     ETCDPP_ASSIGN(const PastTarget target, target_at(wish, report.history.times));
     ETCDPP_ASSIGN(report.point, states.make(target, options.snapshot));
