@@ -59,8 +59,20 @@ def second_learner(members):
     wait_until("too low a --max-learners does not start", lambda: strict.process.poll() == 1 and "too many learner members" in strict.log(), detail=strict.log)
 
 
+def status_is_not_misled(members):
+    voter, learner = (f"127.0.0.1:{members.all[name].port}" for name in ("m1", "m2"))
+    _, out, err = members.run(CTL, "status", endpoints=[learner, voter])
+    check("status with a learner as the first endpoint", "m2 is a learner" in out, out + err)
+    members.all["m2"].end()
+    members.restart("m2", {"--advertise-client-urls": f"http://{voter}"}).await_ready()
+    wait_until("status takes no member for another", lambda: "m2 cannot be checked" in members.run(CTL, "status")[1])
+    code, _, err = members.run(CTL, "member", "replace", "m2")
+    check("such a member is not replaced", code == 1 and "may be running" in err, err)
+
+
 peers_on_unix_sockets()
 with Members(CTL, SERVER, count=1, flags={"--max-learners": 2}) as cluster:
     ended_before_any_entry(cluster)
     second_learner(cluster)
+    status_is_not_misled(cluster)
 end()

@@ -52,7 +52,9 @@ class Doctor {
       if (answer.status) newest_ = std::max(newest_, answer.status->raftindex());
     }
     const std::size_t needed = voters / 2 + 1;
-    if (serving < needed) {
+    if (serving < needed && std::ranges::any_of(report_.members, &MemberAnswer::hidden)) {
+      if (!led) add("The cluster has no leader, so nobody can write. Look whether a majority of the members runs.");
+    } else if (serving < needed) {
       add("The cluster has no majority: " + std::to_string(serving) + " of " + std::to_string(voters) + " voting members answer, and " + std::to_string(needed) +
           " are needed. Nobody can write. Start the other members again. If their data are lost, stop all members, and make a new cluster from the data directories that are left.",
           {"etcdppctl recover DIRECTORY..."});
@@ -77,6 +79,9 @@ class Doctor {
       } else if (alarm.alarm() == pb::NOSPACE) {
         add(name + " has no space left, so the whole cluster refuses writes. Old revisions take space that can be given back.",
             {"etcdppctl make-room"});
+      } else if (alarm.alarm() == pb::CORRUPT && member == report_.members.end()) {
+        add("The alarm CORRUPT names no present member, and the cluster refuses writes. Compare the hashes. If they are equal, clear the alarm.",
+            {"etcdppctl endpoint hashkv --cluster", "etcdppctl alarm disarm"});
       } else if (alarm.alarm() == pb::CORRUPT) {
         add("The keys of " + name + " differ from those of the others, so the cluster refuses writes. Compare the hashes, and replace the member that is wrong.",
             {"etcdppctl endpoint hashkv --cluster", "etcdppctl member remove " + hex(alarm.memberid()), "etcdppctl alarm disarm"});
@@ -89,6 +94,7 @@ class Doctor {
     if (answer.member.name().empty()) {
       return add("Member " + id + " was added, but has never started. Start it with the settings that `member add` has printed, or remove it.", {"etcdppctl member remove " + id});
     }
+    if (answer.hidden) return add(name_of(answer) + " cannot be checked: at " + answer.endpoint + ", " + answer.error + ". Give each member its own --advertise-client-urls.");
     std::string what = name_of(answer) + " does not answer" + (answer.endpoint.empty() ? "" : " at " + answer.endpoint) + ": " + answer.error + ".";
     // Without a majority, nobody can replace it.
     if (!majority_) return add(std::move(what));
@@ -138,6 +144,7 @@ class Doctor {
 }  // namespace
 
 std::string MemberAnswer::role() const {
+  if (hidden) return "unknown";
   if (!status) return member.name().empty() ? "not started" : "no answer";
   if (status->islearner()) return "learner";
   return status->leader() == member.id() ? "leader" : "follower";

@@ -17,8 +17,10 @@ struct MemberAnswer {
   std::optional<etcdserverpb::StatusResponse> status{};
   std::string error{};
   std::chrono::nanoseconds took{};
+  /// Another member answers at its endpoint, so nobody knows whether this one runs.
+  bool hidden = false;
 
-  /// "leader", "follower", "learner", "not started" or "no answer".
+  /// "leader", "follower", "learner", "not started", "unknown" or "no answer".
   std::string role() const;
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "go_text.h"
 #include "session.h"
 
 namespace etcdpp::ctl {
@@ -16,8 +17,10 @@ void ask_status(MemberAnswer& answer, client::Client& client, client::CallOption
   const auto started = std::chrono::steady_clock::now();
   auto status = client.status({}, how);
   answer.took = std::chrono::steady_clock::now() - started;
-  if (status) answer.status = std::move(*status);
-  else answer.error = client::description(status.error());
+  answer.hidden = status && status->header().member_id() != answer.member.id();
+  if (!status) answer.error = client::description(status.error());
+  else if (answer.hidden) answer.error = "member " + hex(status->header().member_id()) + " answers in its place";
+  else answer.status = std::move(*status);
 }
 
 }  // namespace
@@ -27,6 +30,13 @@ Outcome<ClusterReport> ClusterSurvey::ask(client::CallOptions how) {
   if (!client) return std::unexpected(client.error());
   // Any member may answer, also while there is no leader.
   auto members = (*client)->member_list({}, how);
+  // A learner does not answer this question.
+  if (!members && client::description(members.error()).contains("learner")) {
+    for (const std::string& endpoint : (**client).options().endpoints) {
+      if (const auto one = session_.client_of(endpoint)) members = (*one)->member_list({}, how);
+      if (members) break;
+    }
+  }
   if (!members) return failed(members.error());
   ClusterReport report{.cluster_id = members->header().cluster_id()};
   for (pb::Member& member : *members->mutable_members()) {
@@ -57,6 +67,9 @@ Outcome<ClusterReport> ClusterSurvey::ask(client::CallOptions how) {
 void ClusterSurvey::ask_for_alarms(ClusterReport& report, client::CallOptions how) {
   auto client = session_.client();
   if (!client) return;
+  // The client of all endpoints may reach a learner.
+  for (const MemberAnswer& answer : report.members)
+    if (answer.role() == "leader") client = clients_.at(answer.endpoint).get();
   pb::AlarmRequest list;
   list.set_action(pb::AlarmRequest::GET);
   if (auto alarms = (*client)->alarm(list, how)) report.alarms.assign(alarms->alarms().begin(), alarms->alarms().end());

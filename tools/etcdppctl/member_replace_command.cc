@@ -37,6 +37,7 @@ Outcome<const MemberAnswer*> find_member(const ClusterReport& report, const std:
 Outcome<> check_others(const ClusterReport& report, const MemberAnswer& lost) {
   const std::string& name = lost.member.name();
   if (lost.status) return fail(kError, name + " answers at " + lost.endpoint + ", so its data are there; stop it first if you want to replace it nevertheless");
+  if (lost.hidden) return fail(kError, name + " may be running: at " + lost.endpoint + ", " + lost.error + "; use `member remove` and `member add` if you know that it is lost");
   std::size_t voters = 0, serving = 0;
   for (const MemberAnswer& answer : report.members) {
     if (answer.member.islearner()) continue;
