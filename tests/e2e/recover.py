@@ -10,6 +10,7 @@ that, and every acknowledged write that any file still holds.
 
 import glob
 import os
+import pathlib
 import shutil
 import signal
 import subprocess
@@ -18,6 +19,7 @@ import time
 from etcd_tools import etcd_tools
 from lost_cluster import CTL, SERVER, WORK, copies, damage_database, lose, recover, serve_alone, solve
 from member import ENV, Member, check, check_equal, end, wait_until
+from members import Members
 
 
 def nothing_but_a_log(directories, acknowledged):
@@ -79,6 +81,54 @@ def members_of_etcd():
     told = solve("a follower of etcd", [list(directories.values())[1]], "--format", "etcd", output=f"{WORK}/etcd")
     check_equal("a follower of etcd: is not damaged", told["damage"], [])
     serve_alone("a follower of etcd", told, acknowledged, etcd)
+    silently_changed(etcd)
+
+
+def silently_changed(etcd):
+    """A value in one of etcd's databases has changed on the disk. The cluster also has a user, a refused change of its members, and an alarm."""
+    with Members(CTL, etcd) as members:
+        first = members.all["m1"]
+        first.call("/v3/auth/user/add", {"name": "someone", "password": "secret"})
+        first.call("/v3/cluster/member/update", {"ID": 1, "peerURLs": ["http://127.0.0.1:1"]})
+        first.ctl("put", "key", "GOODVALUE")
+        for member in members.all.values():
+            member.ctl("get", "key")  # it has the value after this
+        first.call("/v3/maintenance/alarm", {"action": "ACTIVATE", "memberID": 1, "alarm": "CORRUPT"})
+        databases = [f"{members.directory(name)}/member/snap/db" for name in members.all]
+        wait_until("the value is in all databases", lambda: all(", 2, " in first.ctl("hashkv", path)[1] for path in databases))
+        for member in members.all.values():
+            member.end(kill=True)
+        directories = copies(map(members.directory, members.all))
+    changed = pathlib.Path(directories[0], "member/snap/db")
+    changed.write_bytes(changed.read_bytes().replace(b"GOODVALUE", b"EVILVALUE"))
+    for what, count, disputed in (("two against one", 3, 1), ("one against one", 2, 2)):
+        told = solve(what, directories[:count], output=f"{WORK}/changed{count}")
+        check(f"{what}: the difference is named", len(told["damage"]) == disputed and str(changed) in told["damage"][0], told["damage"])
+        check(f"{what}: so is the alarm", any("had 1 alarm" in reason for reason in told["reasons"]), told["reasons"])
+        member = Member(CTL, SERVER, told["created"][0]["directory"], {"--name": "default"}).must_be_ready()
+        check_equal(f"{what}: the right value", member.ctl("get", "key"), (0, "key\nGOODVALUE\n"))
+        member.end()
+    check("the log alone lacks only the user", len(told["losses"]) == 1 and "1 change of users" in told["losses"][0], told["losses"])
+
+
+def snapshot_from_before_a_restore():
+    """The restored cluster has the ids, terms and indices of the old one again, so its log seems to continue the snapshot."""
+    snapshot, restored = f"{WORK}/before.db", f"{WORK}/after.etcd"
+    old = Member(CTL, SERVER, f"{WORK}/before.etcd").must_be_ready()
+    for n in range(3):
+        old.ctl("put", f"old{n}", "v")
+    old.ctl("snapshot", "save", snapshot)
+    old.end()
+    old.ctl("snapshot", "restore", snapshot, "--data-dir", restored, "--name=m1", "--initial-cluster=m1=http://127.0.0.1:1", "--initial-advertise-peer-urls=http://127.0.0.1:1")
+    new = Member(CTL, SERVER, restored).must_be_ready()
+    for n in range(9):
+        new.ctl("put", f"new{n}", "v")
+    command = ("restore", snapshot, restored, "--to-revision", "7", "--data-dir", f"{WORK}/never.etcd")
+    _, out = new.ctl(*command, "--dry-run")
+    check("restore warns while it cannot check the snapshot", "No later database confirms" in out, out)
+    new.end()
+    code, out = new.ctl(*command)
+    check("and refuses it when it can", code == 1 and "does not continue" in out, out)
 
 
 def main():
@@ -87,6 +137,7 @@ def main():
         begin = time.monotonic()
         disaster(*kept)
         print(f"{disaster.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
+    snapshot_from_before_a_restore()
     members_of_etcd()
 
 
