@@ -70,7 +70,7 @@ Outcome<> run_list(Session& session) {
 Outcome<> keep_alive_once(Session& session, client::Client& client, std::int64_t id) {
   pb::LeaseKeepAliveRequest request;
   request.set_id(id);
-  auto response = client.lease_keep_alive_once(request, {.require_leader = true});
+  auto response = client.lease_keep_alive_once(request, {.timeout = {}, .require_leader = true});
   if (!response) return fail(kBadConnection, client::description(response.error()));
   if (response->ttl() <= 0) return fail(kBadConnection, make_error_code(client::Errc::kLeaseExpired).message());
   return session.printer->keep_alive(*response);
