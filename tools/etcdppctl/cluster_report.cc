@@ -53,7 +53,7 @@ class Doctor {
     }
     const std::size_t needed = voters / 2 + 1;
     if (serving < needed && std::ranges::any_of(report_.members, &MemberAnswer::hidden)) {
-      if (!led) add("The cluster has no leader, so nobody can write. Look whether a majority of the members runs.");
+      if (!led) add("The cluster has no leader, so nobody can write. Check whether a majority of the members runs.");
     } else if (serving < needed) {
       add("The cluster has no majority: " + std::to_string(serving) + " of " + std::to_string(voters) + " voting members answer, and " + std::to_string(needed) +
           " are needed. Nobody can write. Start the other members again. If their data are lost, stop all members, and make a new cluster from the data directories that are left.",

@@ -55,7 +55,9 @@ PastStates::PastStates(base::Env& env, const base::Clock& clock, const recovery:
     : env_(env), clock_(clock), history_(history), scratch_(std::move(scratch)), progress_(progress), ways_(recovery::find_ways(history.members)) {}
 
 base::Result<std::unique_ptr<server::Replay>> PastStates::follow(const Way& way, const PastTarget& target) {
-  const std::string place = scratch_ + "/replay-" + std::to_string(attempts_++), database = place + ".db";
+  const std::string place = scratch_ + "/replay", database = place + ".db";
+  ETCDPP_TRY(env_.remove_tree(place));
+  if (env_.exists(database)) ETCDPP_TRY(env_.remove(database));
   if (way.database) {
     const auto& files = history_.members[way.database->member].databases[way.database->database];
     ETCDPP_TRY(inspect::database::export_file(env_, files.path, database, false, progress_));
@@ -86,9 +88,10 @@ base::Result<std::vector<std::string>> PastStates::check_snapshots() {
     const auto witness = std::ranges::find_if(ways_, [&](const Way& other) {
       return other.database && !is_snapshot(other) && other.begin.index >= way.begin.index && other.begin.index <= way.end();
     });
-    const auto replay = witness == ways_.end() ? base::Error(recovery::Errc::kNoData) : follow(way, {.index = witness->begin.index});
-    if (!replay) {
+    if (witness == ways_.end()) {
       doubts.push_back("No later database confirms that the log in " + log + " continues " + path(way) + ". If the cluster was restored after that snapshot was saved, it does not, and the result is wrong.");
+    } else if (const auto replay = follow(way, {.index = witness->begin.index}); !replay) {
+      doubts.push_back("It cannot be checked whether the log in " + log + " continues " + path(way) + ": " + replay.error().message() + ".");
     } else if ((*replay)->revision() != witness->revision) {
       return base::Error(recovery::Errc::kOtherCluster, "the log in " + log + " does not continue " + path(way) + ": together they lead to revision " + std::to_string((*replay)->revision()) + ", where " +
                                                             path(*witness) + " has " + std::to_string(witness->revision) + ". The cluster has probably been restored since; name a newer snapshot");

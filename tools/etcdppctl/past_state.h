@@ -58,7 +58,7 @@ class PastStates {
   base::Result<std::vector<RevisionRange>> ranges();
 
  private:
-  /// Goes along a way until the target, or until its end.
+  /// Goes along a way until the target, or until its end. The result of the call before must be gone.
   base::Result<std::unique_ptr<server::Replay>> follow(const recovery::Way& way, const PastTarget& target);
   base::Error unreachable(const PastTarget& target);
   std::string missing_part(raft::Index wanted_after) const;
@@ -69,7 +69,6 @@ class PastStates {
   const std::string scratch_;
   base::ProgressBar& progress_;
   const std::vector<recovery::Way> ways_;
-  unsigned attempts_ = 0;
 };
 
 }  // namespace etcdpp::ctl

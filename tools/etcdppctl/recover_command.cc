@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include <etcdpp/backend/errc.h>
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/progress_bar.h>
 #include <etcdpp/config/initial_cluster.h>
@@ -79,6 +80,11 @@ config::Url listening(config::Url url, int port) {
   return url;
 }
 
+/// Such an error says nothing about the old cluster's files, so it is no reason to give up entries.
+bool is_fault_of_this_machine(const base::Error& error) {
+  return error.code == backend::Errc::kNoSpace || error.code.default_error_condition().category() == std::generic_category();
+}
+
 /// Does the work in a scratch directory. Only publish() writes to the output.
 class Recovery {
  public:
@@ -131,16 +137,28 @@ class Recovery {
   base::Result<> apply_entries(const std::string& directory) {
     const recovery::Choice& choice = report_.choice;
     progress_.begin("applying entries", 0);
-    ETCDPP_ASSIGN(const auto replay, server::Replay::open({.env = env_, .clock = clock_, .directory = directory, .database = choice.database ? snapshot_ : ""}));
-    if (choice.database) ETCDPP_TRY(env_.remove(snapshot_));
+    const auto opened = server::Replay::open({.env = env_, .clock = clock_, .directory = directory, .database = choice.database ? snapshot_ : ""});
+    if (!opened) return do_without_entries(opened.error());
+    server::Replay& replay = **opened;
+    base::Result<> applied;
     for (const recovery::LogPart& part : choice.parts) {
-      const auto applied = recovery::visit_entries(env_, *report_.members[part.member].log, part, progress_, [&](const raft::Entry& entry) { return replay->apply(entry); });
-      if (applied) continue;
-      report_.not_applied = {.first = replay->index() + 1, .why = applied.error().message()};
-      break;
+      const auto read = recovery::visit_entries(env_, *report_.members[part.member].log, part, progress_, [&](const raft::Entry& entry) { return applied = replay.apply(entry); });
+      if (!applied) break;
+      ETCDPP_TRY(read);
     }
-    report_.user_changes = replay->user_changes();
-    return replay->save(snapshot_);
+    if (!applied && is_fault_of_this_machine(applied.error())) return applied;
+    const std::string result = snapshot_ + ".applied";
+    if (const auto saved = replay.save(result); !saved) return do_without_entries(saved.error());
+    if (!applied) report_.not_applied = {.first = replay.index() + 1, .why = applied.error().message()};
+    report_.user_changes = replay.user_changes();
+    return env_.rename(result, snapshot_);
+  }
+
+  /// A database to which no entry can be applied may still be good for a new cluster, for example if only its members are garbled.
+  base::Result<> do_without_entries(const base::Error& why) {
+    if (!report_.choice.database || is_fault_of_this_machine(why)) return why;
+    report_.not_applied = {.first = report_.choice.parts.front().first, .why = why.message()};
+    return {};
   }
 
   base::Result<> restore(const std::string& name, const std::vector<config::Url>& urls) {

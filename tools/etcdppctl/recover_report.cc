@@ -27,7 +27,7 @@ std::string state_of(const MemberFiles& member) {
   else if (!member.log->damage.empty()) add("damaged log");
   if (!database) add("no database");
   else if (!database->state.damage.empty()) add("damaged database");
-  else if (database->disputed) add("other keys");
+  else if (database->disputed) add("keys differ");
   else if (member.log && member.log->end() && member.log->end()->index < database->state.consistent_index) add("log ends before database");
   return state.empty() ? "sound" : state;
 }

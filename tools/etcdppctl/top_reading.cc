@@ -95,7 +95,7 @@ TopReading compare_samples(const TopSample& before, const TopSample& now) {
       member.db_in_use = answer.status->dbsizeinuse();
       troubles.insert(answer.status->errors().begin(), answer.status->errors().end());
     } else {
-      reading.notes.push_back(member.name + " does not answer: " + answer.error);
+      reading.notes.push_back(member.name + (answer.hidden ? " cannot be checked: " : " does not answer: ") + answer.error);
     }
     const auto first = before.loads.find(id), second = now.loads.find(id);
     if (first != before.loads.end() && second != now.loads.end()) member.load = load_between(first->second, second->second, reading.seconds);

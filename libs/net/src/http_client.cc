@@ -182,7 +182,7 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
   std::string socket_path_;  // empty if the server has a host and a port
   std::string host_;
   std::uint16_t port_ = 0;
-  std::string address_;             // the host and the port
+  std::string address_;             // the host and the port, or the URL of a unix socket
   std::string head_;
   std::vector<SharedPiece> body_;
   SendQueue waiting_;               // what is streamed before there is a connection

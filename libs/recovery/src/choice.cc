@@ -95,7 +95,7 @@ Completeness completeness(const std::vector<MemberFiles>& members, const Choice&
     }
     return result;
   };
-  // The others may have gone on without a change of the members that is not known to be committed.
+  // An uncommitted change of the members may never have taken effect.
   const Completeness before = count_after(committed);
   return before.voters > 0 && !before.certain() ? before : count_after(choice.end.index);
 }

@@ -1,5 +1,6 @@
 #include "disputes.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 
@@ -12,11 +13,18 @@ namespace {
 /// Databases by their hash at one revision.
 using Parties = std::map<std::uint32_t, std::vector<DatabaseFacts*>>;
 
-void dispute_minorities(const Parties& parties) {
-  std::size_t all = 0;
-  for (const auto& [hash, party] : parties) all += party.size();
-  for (const auto& [hash, party] : parties)
-    for (DatabaseFacts* database : party) database->disputed |= 2 * party.size() <= all;
+/// If one party is a majority, the others are added to `outvoted`.
+void dispute_minorities(const Parties& parties, std::set<const DatabaseFacts*>& outvoted) {
+  std::size_t all = 0, largest = 0;
+  for (const auto& [hash, party] : parties) {
+    all += party.size();
+    largest = std::max(largest, party.size());
+  }
+  for (const auto& [hash, party] : parties) {
+    if (2 * party.size() > all) continue;
+    for (DatabaseFacts* database : party) database->disputed = true;
+    if (2 * largest > all) outvoted.insert(party.begin(), party.end());
+  }
 }
 
 }  // namespace
@@ -31,6 +39,7 @@ void find_disputes(base::Env& env, std::vector<MemberFiles>& members, base::Prog
       last_revisions.insert(database.state.revision);
     }
   }
+  std::set<const DatabaseFacts*> outvoted;  // they have no say about later revisions
   for (const std::int64_t revision : last_revisions) {
     std::map<std::int64_t, Parties> by_compaction;
     for (DatabaseFacts* database : sound) {
@@ -39,9 +48,9 @@ void find_disputes(base::Env& env, std::vector<MemberFiles>& members, base::Prog
       const auto hash = inspect::database::hash_of_file(env, database->path, last ? 0 : revision, progress);
       if (!hash || (!last && hash->revision != revision)) continue;  // it does not have this revision any more
       if (last) database->hash = hash->hash;
-      by_compaction[hash->compact_revision][hash->hash].push_back(database);
+      if (!outvoted.contains(database)) by_compaction[hash->compact_revision][hash->hash].push_back(database);
     }
-    for (const auto& [compacted, parties] : by_compaction) dispute_minorities(parties);
+    for (const auto& [compacted, parties] : by_compaction) dispute_minorities(parties, outvoted);
   }
   progress.clear();
 }

@@ -206,7 +206,7 @@ base::Result<Bootstrapped> restart(const BootstrapOptions& o) {
   if (applied.auth_enabled)
     return base::Error(Errc::kNotSupportedYet, "the data directory has authentication enabled");
   if (applied.membership.removed(boot.member_id))
-    return base::Error(Errc::kRemovedMember, fmt::format("the data-dir used by this member must be removed ({}); to add this machine to the cluster again, then run "
+    return base::Error(Errc::kRemovedMember, fmt::format("the data-dir used by this member must be removed ({}); to add this machine to the cluster again, run "
                                                          "`etcdctl member add`, and start with --initial-cluster-state=existing", o.config.effective_data_dir()));
   if (!o.config.force_new_cluster) {
     ETCDPP_TRY(check_owner(o, applied.membership, boot.member_id));

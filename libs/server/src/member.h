@@ -69,8 +69,8 @@ class Member final {
     std::function<void()> on_removed{};
     /// Tests and the simulator use small segments.
     std::uint64_t wal_segment_size = wal::kSegmentSize;
-    /// The log in memory is shortened after this number of entries, as in etcd. The simulator uses less, so that members fall
-    /// behind the log more often, and need snapshots.
+    /// The log in memory is shortened after this number of entries, or after --snapshot-count if that is less, as in etcd. The
+    /// simulator uses less, so that members fall behind the log more often, and need snapshots.
     std::uint64_t memory_snapshot_entries = 100;
     mvcc::EventLogOptions event_log{};
     /// How a defragmentation shares the disk. The member itself notices whether the log has become slower.

@@ -134,7 +134,7 @@ void MemberChanges::promote(raft::NodeId id, net::Executor& home, Done<void> don
 }
 
 void MemberChanges::promote_at_leader(raft::NodeId id, net::Executor& home, Done<void> done) const {
-  // The leader's answer would not tell this reason.
+  // The leader answers this refusal with a bare status 500, so it is checked here too.
   if (basics_.config.strict_reconfig_check && !cluster_.state().is_leader())
     if (const auto allowed = may_promote(cluster_.facts()->membership); !allowed) return done(allowed.error());
   promote_until(basics_.clock.now() + basics_.config.request_timeout(), id, home, std::move(done));

@@ -40,8 +40,8 @@ class Peers {
   /// Asks all other members for their versions (GET /version). `done` gets an element for each, which is empty if it did not
   /// answer.
   virtual void versions(std::vector<raft::NodeId> members, Done<MemberVersions> done) = 0;
-  /// Since when messages have passed between this member and the other. Empty while they do not. In a network without
-  /// connections, they have always passed.
+  /// Since when messages have passed between this member and the other. Empty while they do not. The default is for networks
+  /// in memory: since the start.
   virtual std::optional<base::Instant> active_since(raft::NodeId) const { return base::Instant{}; }
 };
 

@@ -48,6 +48,7 @@ class Replay::State {
     }
     ETCDPP_ASSIGN(applied_, AppliedState::open(state));
     lessor_.use(applied_->lessor);
+    applied_->backend->commit_loop().set_listener({.on_commit = {}, .on_space = [this](bool has_space) { disk_full_ = !has_space; }});
     applied_->store.publish(applied_->opened_index());
     loop_ = std::make_unique<ApplyLoop>(ApplyState(*applied_, {.lessor = lessor_, .quota = quota_, .clock = options_.clock, .logger = base::null_logger(), .metrics = metrics_,
                                                                .comparisons = comparisons_, .local_member_id = kReplayId, .max_learners = kAnyNumber}),
@@ -58,7 +59,7 @@ class Replay::State {
   base::Result<> apply(const raft::Entry& entry) {
     if (entry.index <= loop_->applied_index()) return {};
     if (applied_->auth_enabled)
-      return base::Error(Errc::kNotSupportedYet, "the database has users and roles enabled, so the entries after it cannot be applied; only its own revision can be restored");
+      return base::Error(Errc::kNotSupportedYet, "the database has authentication enabled, so only its own revision can be reached");
     raft::Message message;
     message.entries.push_back(entry);
     loop_->commit(std::move(message));
@@ -113,6 +114,8 @@ class Replay::State {
   base::Result<> commit() {
     while (true) {
       ETCDPP_ASSIGN(const bool did, applied_->backend->commit_loop().step());
+      // A member would wait for space, and keep its buffers.
+      if (disk_full_) return base::Error(backend::Errc::kNoSpace, options_.directory);
       if (!did) return {};
     }
   }
@@ -120,8 +123,8 @@ class Replay::State {
   base::Error refused(const raft::Entry& entry) const {
     const std::string which = "entry " + std::to_string(entry.index);
     const auto why = failure_.error();
-    if (why && why->code == Errc::kNotSupportedYet) return {Errc::kNotSupportedYet, which + " enables authentication; the revisions before it can be restored"};
-    return {Errc::kMalformedEntry, which + " cannot be applied; `waldump --index " + std::to_string(entry.index) + "` shows it, and the revisions before it can be restored"};
+    if (why && why->code == Errc::kNotSupportedYet) return {Errc::kNotSupportedYet, which + " enables authentication, so only the revisions before it can be reached"};
+    return {Errc::kMalformedEntry, which + " cannot be applied; `waldump --index " + std::to_string(entry.index) + "` shows it, and only the revisions before it can be reached"};
   }
 
   const Options options_;
@@ -139,6 +142,7 @@ class Replay::State {
   Failure failure_{base::null_logger(), {}};
   MemberState member_;
   bool commit_due_ = false;
+  bool disk_full_ = false;
   std::uint64_t user_changes_ = 0;
   std::unique_ptr<ApplyLoop> loop_;
 };

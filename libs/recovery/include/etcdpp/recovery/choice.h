@@ -50,7 +50,7 @@ base::Result<Choice> choose(const std::vector<MemberFiles>& members);
 
 /// Whether files are missing that could have an acknowledged write which these do not have.
 struct Completeness {
-  /// Members that have a vote after the last entry, or after the last committed one if their logs do not suffice.
+  /// The voters after the last entry. If the voters after the last committed entry have too few logs here, those count instead.
   std::size_t voters = 0;
   /// Of those, the ones whose sound logs are in the survey.
   std::size_t logs = 0;
