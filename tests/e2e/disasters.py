@@ -13,6 +13,7 @@ import json
 import os
 import resource
 import shutil
+import signal
 import subprocess
 import sys
 import time
@@ -174,11 +175,14 @@ def lose_received_snapshot(directory, members):
 
 
 def take_directory_of_another(directory, members):
-    """m1 runs, and may remove an old file while it is copied. Then the copy begins again."""
-    def copied():
-        shutil.rmtree(directory, ignore_errors=True)
-        return subprocess.run(["cp", "-r", "--sparse=always", members.directory("m1"), directory]).returncode == 0
-    wait_until("the directory of another member is copied", copied)
+    """m1 is paused meanwhile, so that the log and the database of the copy belong together."""
+    shutil.rmtree(directory)
+    process = members.all["m1"].process
+    process.send_signal(signal.SIGSTOP)
+    os.waitid(os.P_PID, process.pid, os.WSTOPPED)
+    subprocess.run(["cp", "-r", "--sparse=always", members.directory("m1"), directory], check=True)
+    process.send_signal(signal.SIGCONT)
+    wait_until("the two others take writes again", lambda: members.run(CTL, "put", "a", "v", endpoints=members.endpoints[:1])[0] == 0)
 
 
 def members_lost(*_):

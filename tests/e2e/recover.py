@@ -60,7 +60,8 @@ def interrupted(directories, _):
     output = f"{WORK}/interrupted"
     ended = set()
     for moment in (0, 0, 0.02, 0.05, 0.1, 0.2):
-        with subprocess.Popen([CTL, "recover", *directories.values(), "--output", output], env=ENV, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
+        with subprocess.Popen([CTL, "recover", *directories.values(), "--output", output], env=ENV, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+                              preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as process:
             wait_until("the work has begun", lambda: os.path.exists(f"{output}.recovering") or process.poll() is not None)
             time.sleep(moment)
             process.send_signal(signal.SIGINT)
@@ -123,11 +124,11 @@ def snapshot_from_before_a_restore():
     new = Member(CTL, SERVER, restored).must_be_ready()
     for n in range(9):
         new.ctl("put", f"new{n}", "v")
-    command = ("restore", snapshot, restored, "--to-revision", "7", "--data-dir", f"{WORK}/never.etcd")
-    _, out = new.ctl(*command, "--dry-run")
-    check("restore warns while it cannot check the snapshot", "No later database confirms" in out, out)
     new.end()
-    code, out = new.ctl(*command)
+    command = ("restore", "--to-revision", "7", "--data-dir", f"{WORK}/never.etcd", snapshot)
+    _, out = new.ctl(*command, f"{restored}/member/wal", "--dry-run")
+    check("restore warns if it cannot check the snapshot", "No later database confirms" in out, out)
+    code, out = new.ctl(*command, restored)
     check("and refuses it when it can", code == 1 and "does not continue" in out, out)
 
 

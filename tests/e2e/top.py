@@ -50,6 +50,9 @@ class Writer:
 
 def interrupted_before_reading_a_key():
     """Ctrl-C comes when the command knows of a key and has not read it yet. strace holds the command at this point for a second."""
+    if subprocess.run("strace -DD -o /dev/null true", shell=True, capture_output=True, check=False).stderr:
+        print("SKIPPED: Ctrl-C after another key, because strace is missing or may not attach", flush=True)
+        return
     with tempfile.NamedTemporaryFile() as trace:
         live = Terminal("strace", "-DD", "-o", trace.name, "-e", "trace=?poll,ppoll", "-e", "inject=?poll,ppoll:delay_exit=1000000", CTL, "--endpoints", "127.0.0.1:1", "top")
         check("under strace: the live view", live.read_until(b"q: quit"), live.seen)
