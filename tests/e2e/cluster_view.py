@@ -47,6 +47,21 @@ def learner_gets_a_snapshot(members, leader):
     check_equal("the promotion counts", metric(leader, "etcd_server_learner_promote_successes"), 1)
 
 
+def strangers(member):
+    for path in ("/raft", "/raft/snapshot"):
+        check_equal(f"garbage at {path}", member.ask_as_peer("POST", path, b"\xff" * 100).getresponse().status, 400)
+    check_equal("a stranger's message counts", metric(member, 'etcd_network_peer_received_failures_total{From="0"}'), 1)
+    check_equal("a stranger's snapshot counts", metric(member, 'etcd_network_snapshot_receive_failures{From="UNKNOWN_SNAPSHOT_SENDER"}'), 1)
+
+
+def removed_member(members, member):
+    other, _, _ = members.add_learner("gone")
+    series = f'etcd_network_known_peers{{Local="{members.leader():x}",Remote="{other:x}"}}'
+    wait_until("a new member is known", lambda: metric(member, series) == 1)
+    member.ctl("member", "remove", f"{other:x}")
+    wait_until("a removed one is not", lambda: metric(member, series) == 0)
+
+
 def late_heartbeats(leader):
     before = metric(leader, "etcd_server_heartbeat_send_failures_total")
     leader.process.send_signal(signal.SIGSTOP)
@@ -63,6 +78,8 @@ def downgrade(members, member):
 
 
 with Members(CTL, SERVER, count=1, flags={"--snapshot-count": 5, "--snapshot-catchup-entries": 5}) as cluster:
+    strangers(cluster.all["m1"])
+    removed_member(cluster, cluster.all["m1"])
     learner_gets_a_snapshot(cluster, cluster.all["m1"])
     late_heartbeats(cluster.all["m1"])
     downgrade(cluster, cluster.all["m1"])

@@ -4,7 +4,6 @@
 usage: leader_changes.py <etcdppctl> <etcdppd>
 """
 
-import http.client
 import os
 import signal
 import sys
@@ -19,12 +18,6 @@ CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 
 def header(member):
     return member.call("/v3/maintenance/status", {})["header"]
-
-
-def peer_request(member, method, path, body=None):
-    connection = http.client.HTTPConnection("127.0.0.1", member.peer_port, timeout=60)
-    connection.request(method, path, body, {"X-Etcd-Cluster-ID": f"{int(header(member)['cluster_id']):x}", "X-Server-Version": "3.7.4"})
-    return connection
 
 
 def requests_outlast_an_election():
@@ -58,8 +51,8 @@ def ends_one_after_the_other():
         check("it hands over to the other one", "leadership transfer finished" in leader.log(), leader.log())
 
         wait_until("the last member has no leader", lambda: "leader" not in last.call("/v3/maintenance/status", {}))
-        waiting = peer_request(last, "GET", "/downgrade/enabled")  # needs a majority
-        check_equal("the peer port answers others", peer_request(last, "GET", "/version").getresponse().status, 200)
+        waiting = last.ask_as_peer("GET", "/downgrade/enabled")  # needs a majority
+        check_equal("the peer port answers others", last.ask_as_peer("GET", "/version").getresponse().status, 200)
         check("the last member stops cleanly", last.end() == -signal.SIGTERM, last.log())
         waiting.close()
 
@@ -69,8 +62,8 @@ def forged_messages():
         member = members.all["m1"]
         before = header(member)
         heartbeat = b"\x08\x08\x10" + varint(int(before["member_id"])) + b"\x18\x01"
-        check_equal("millions of empty entries", peer_request(member, "POST", "/raft", heartbeat + b"\x20\x01" + b"\x3a\x00" * 3_000_000).getresponse().status, 400)
-        check_equal("the last of all terms", peer_request(member, "POST", "/raft", heartbeat + b"\x20" + varint(2**64 - 1)).getresponse().status, 500)
+        check_equal("millions of empty entries", member.ask_as_peer("POST", "/raft", heartbeat + b"\x20\x01" + b"\x3a\x00" * 3_000_000).getresponse().status, 400)
+        check_equal("the last of all terms", member.ask_as_peer("POST", "/raft", heartbeat + b"\x20" + varint(2**64 - 1)).getresponse().status, 500)
         check_equal("the member goes on in its term", (member.ctl("put", "a", "1")[0], header(member)["raft_term"]), (0, before["raft_term"]))
 
 

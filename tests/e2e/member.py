@@ -1,5 +1,6 @@
 """A member of a cluster of one on loopback, as an operator starts it, and checks that are counted."""
 
+import http.client
 import json
 import os
 import subprocess
@@ -101,6 +102,13 @@ class Member:
                 return json.load(answer)
         except urllib.error.HTTPError as error:
             return json.load(error)
+
+    def ask_as_peer(self, method, path, body=None):
+        """Sends a request to the peer port, and returns the connection without waiting for the answer."""
+        cluster = int(self.call("/v3/maintenance/status", {})["header"]["cluster_id"])
+        connection = http.client.HTTPConnection("127.0.0.1", self.peer_port, timeout=60)
+        connection.request(method, path, body, {"X-Etcd-Cluster-ID": f"{cluster:x}", "X-Server-Version": "3.7.4"})
+        return connection
 
     def end(self, kill=False, seconds=60):
         (self.process.kill if kill else self.process.terminate)()

@@ -8,6 +8,7 @@ void Directory::add_peer(raft::NodeId id, std::vector<std::string> urls) {
   if (closed_ || id == context_.options.id || id == raft::kNone || peers_.contains(id)) return;
   context_.logger.info("added remote peer", {{"local-member-id", base::hex(context_.options.id)}, {"remote-peer-id", base::hex(id)}, {"remote-peer-urls", urls}});
   peers_[id] = std::make_unique<Peer>(context_, id, std::move(urls));
+  context_.ledger.change(id, [](PeerNumbers& numbers) { numbers.member = true; });
 }
 
 void Directory::update_peer(raft::NodeId id, std::vector<std::string> urls) {
@@ -17,6 +18,7 @@ void Directory::update_peer(raft::NodeId id, std::vector<std::string> urls) {
 void Directory::remove_peer(raft::NodeId id) {
   remotes_.erase(id);
   if (peers_.erase(id) == 0) return;
+  context_.ledger.change(id, [](PeerNumbers& numbers) { numbers.member = false; });
   context_.logger.info("removed remote peer", {{"local-member-id", base::hex(context_.options.id)}, {"removed-remote-peer-id", base::hex(id)}});
 }
 

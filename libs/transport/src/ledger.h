@@ -17,16 +17,18 @@ class Ledger {
     const std::lock_guard lock(mutex_);
     peers_[id].id = id;
   }
-  /// Does nothing for an id that was never added, so that strangers cannot fill the memory.
+  /// All ids that were never added share one row, so that strangers cannot fill the memory.
   template <typename Change>
   void change(raft::NodeId id, Change change) {
     const std::lock_guard lock(mutex_);
-    if (const auto peer = peers_.find(id); peer != peers_.end()) change(peer->second);
+    const auto peer = peers_.find(id);
+    change(peer == peers_.end() ? strangers_ : peer->second);
   }
   std::vector<PeerNumbers> read() const {
     const std::lock_guard lock(mutex_);
     std::vector<PeerNumbers> all;
     for (const auto& [id, numbers] : peers_) all.push_back(numbers);
+    if (strangers_.received_failures + strangers_.snapshots_received.failed > 0) all.push_back(strangers_);
     return all;
   }
   std::optional<base::Instant> active_since(raft::NodeId id) const {
@@ -43,6 +45,7 @@ class Ledger {
  private:
   mutable std::mutex mutex_;
   std::map<raft::NodeId, PeerNumbers> peers_ ETCDPP_GUARDED_BY(mutex_);
+  PeerNumbers strangers_ ETCDPP_GUARDED_BY(mutex_);
 };
 
 }  // namespace etcdpp::transport

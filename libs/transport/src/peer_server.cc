@@ -18,6 +18,10 @@ void answer(net::HttpExchange& exchange, unsigned status, std::string_view text,
   exchange.respond(std::move(response));
 }
 
+void count_stranger(Context& context) {
+  context.ledger.change(raft::kNone, [](PeerNumbers& numbers) { ++numbers.received_failures; });
+}
+
 }  // namespace
 
 void PeerServer::serve(net::HttpServer& http) {
@@ -45,6 +49,7 @@ bool PeerServer::refuse(net::HttpExchange& exchange, std::string_view method, co
   if (!refusal) return false;
   context_.logger.warn("refused a request of another member",
                        {{"local-member-id", base::hex(context_.options.id)}, {"remote-peer-id", base::printable(request.header("X-Server-From"))}, {"error", *refusal}});
+  count_stranger(context_);
   answer(exchange, 412, *refusal, identity);
   return true;
 }
@@ -72,6 +77,7 @@ void PeerServer::take_message(net::HttpExchangePtr exchange) {
   note_sender(exchange->request());
   const std::string& body = exchange->request().body;
   base::Result<raft::Message> message = proto::decode_message(body);
+  if (!message) count_stranger(context_);
   if (!message) return answer(*exchange, 400, "error unmarshalling raft message", identity);
   const raft::NodeId from = message->from;
   const base::Result<> taken = context_.deliver(*std::move(message));

@@ -165,6 +165,15 @@ TEST_CASE("transport: a database with a wrong beginning, or without its end, is 
   CHECK(server.member.eventually([](const auto& seen) { return seen.broken_databases == 1; }));
   REQUIRE(eventually([&] { return server.transport->numbers().at(0).snapshots_received.underway == 0; }));
   CHECK(server.ask(server.url(), post("/raft/snapshot", frame_of(snap) + "third")).status == 204);
+
+  // The sender falls silent in the middle, and its connection stays. Another sender need not wait a minute.
+  server.threads[0].post([&] {
+    half = server.client->send(server.url(), request, nobody);
+    half->write(frame_of(snap) + "half a data");
+  });
+  REQUIRE(eventually([&] { return server.transport->numbers().at(0).snapshots_received.underway == 1; }));
+  CHECK(eventually([&] { return server.ask(server.url(), post("/raft/snapshot", frame_of(snap) + "fourth")).status == 204; }));
+  server.threads.run_in_each([&](net::IoThread&) { half.reset(); });
 }
 
 TEST_CASE("transport: a member takes rows as long as it says so") {

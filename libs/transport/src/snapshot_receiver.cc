@@ -12,6 +12,8 @@ namespace etcdpp::transport {
 namespace {
 
 constexpr base::Duration kPatience = std::chrono::minutes(1);
+/// The patience with a silent sender while another one wants to send.
+constexpr base::Duration kContestedPatience = std::chrono::seconds(2);
 /// The beginnings of etcd's texts.
 constexpr std::string_view kNotSaved = "failed to save KV snapshot";
 constexpr std::string_view kNotProcessed = "failed to process raft message";
@@ -35,7 +37,7 @@ class SnapshotReceiver::Arrival final : private net::Timer {
     }
     received_ += bytes.size();
     const bool more = database.push(bytes);
-    if (more) context_.thread.arm(*this, context_.thread.now() + kPatience);
+    if (more) await_sender();
     else cancel();
     return more;
   }
@@ -55,7 +57,7 @@ class SnapshotReceiver::Arrival final : private net::Timer {
   bool complete() const { return complete_; }
   void resume() {
     if (!exchange_ || complete_) return;
-    context_.thread.arm(*this, context_.thread.now() + kPatience);
+    await_sender();
     exchange_->resume_upload();
   }
 
@@ -64,7 +66,7 @@ class SnapshotReceiver::Arrival final : private net::Timer {
     const base::Duration duration = context_.thread.now() - began_at_;
     change([&](PeerNumbers& numbers) {
       SnapshotNumbers& snapshots = numbers.snapshots_received;
-      --snapshots.underway;
+      if (snapshots.underway > 0) --snapshots.underway;  // the sender may have been a stranger at first
       ++(result ? snapshots.succeeded : snapshots.failed);
       if (result) snapshots.durations.add(duration, SnapshotNumbers::kFirstBucket);
       numbers.received_bytes += received_;
@@ -88,18 +90,29 @@ class SnapshotReceiver::Arrival final : private net::Timer {
   PieceQueue database;
 
  private:
-  void on_timer() override {
+  void await_sender() {
+    awaited_since_ = context_.thread.now();
+    context_.thread.arm(*this, awaited_since_ + kPatience);
+  }
+  void on_timer() override { give_up("the sender has stopped sending"); }
+  void give_up(const std::string& why) {
     database.break_off();
-    refuse(500, "failed to save KV snapshot (the sender has stopped sending)");
+    refuse(500, std::string(kNotSaved) + " (" + why + ")");
+  }
+  /// A leader whose machine fails does not close its connection. The next leader must not wait for it, because the cluster may need
+  /// this member for its majority. Its next attempt finds the place free.
+  void yield_if_silent() {
+    if (armed() && context_.thread.now() - awaited_since_ >= kContestedPatience) give_up("the sender has stopped sending, and another one waits");
   }
 
   bool begin(raft::Message message, const std::shared_ptr<Arrival>& self) {
+    from_ = message.from;
     if (message.type != raft::MessageType::kSnap || !message.snapshot) return !refuse(400, "wrong raft message type");
     if (message.to != context_.options.id) return !refuse(500, "failed to process raft message (" + base::Error(Errc::kWrongRecipient).message() + ")");
     if (context_.member.is_removed(message.from)) return !refuse(500, "failed to process raft message (" + base::Error(Errc::kRemovedSender).message() + ")");
+    if (receiver_.arriving_) receiver_.arriving_->yield_if_silent();
     if (receiver_.arriving_ || receiver_.stopped_) return !refuse(500, "failed to save KV snapshot (" + base::Error(Errc::kSnapshotUnderway).message() + ")");
     begun_ = true;
-    from_ = message.from;
     began_at_ = context_.thread.now();
     change([](PeerNumbers& numbers) { ++numbers.snapshots_received.underway; });
     receiver_.arriving_ = self;
@@ -109,6 +122,8 @@ class SnapshotReceiver::Arrival final : private net::Timer {
 
   /// Always returns true, because the connection can go on.
   bool refuse(unsigned status, const std::string& text) {
+    // answer() counts those that have begun.
+    if (exchange_ && !begun_) change([](PeerNumbers& numbers) { ++numbers.snapshots_received.failed; });
     net::HttpResponse response = net::HttpResponse::text(status, text + "\n");
     for (auto& header : identify(context_.options)) response.headers.push_back(std::move(header));
     cancel();
@@ -131,6 +146,7 @@ class SnapshotReceiver::Arrival final : private net::Timer {
   raft::NodeId from_ = raft::kNone;
   std::uint64_t received_ = 0;
   base::Instant began_at_{};
+  base::Instant awaited_since_{};  // the timer is armed while it is the turn of the sender
 };
 
 /// The connection's side of an arrival, which ends with the connection.

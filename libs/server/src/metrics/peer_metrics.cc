@@ -39,15 +39,19 @@ void collect_peers(raft::NodeId self, const std::vector<transport::PeerNumbers>&
   for (const transport::PeerNumbers& peer : peers) {
     const std::string id = base::hex(peer.id);
     const Labels pair{{"Local", local}, {"Remote", id}}, to{{"To", id}}, from{{"From", id}};
-    families.gauge("etcd_network_known_peers", "Members that this one knows.", 1, pair);
+    if (peer.received_failures != 0)
+      families.counter("etcd_network_peer_received_failures_total", "Messages that could not be taken.", number(peer.received_failures), from);
+    if (peer.id == raft::kNone) {
+      add_snapshots(families, "receive", {.failed = peer.snapshots_received.failed}, {{"From", "UNKNOWN_SNAPSHOT_SENDER"}});
+      continue;
+    }
+    families.gauge("etcd_network_known_peers", "Members that this one knows.", peer.member, pair);
     families.gauge("etcd_network_active_peers", "1 while messages pass between this member and the other.", peer.active_since ? 1 : 0, pair);
     if (peer.times_disconnected != 0)
       families.counter("etcd_network_disconnected_peers_total", "How often the connection was lost.", number(peer.times_disconnected), pair);
     families.counter("etcd_network_peer_sent_bytes_total", "Bytes of messages to other members.", number(peer.sent_bytes), to);
     families.counter("etcd_network_peer_received_bytes_total", "Bytes of messages from other members.", number(peer.received_bytes), from);
     if (peer.sent_failures != 0) families.counter("etcd_network_peer_sent_failures_total", "Messages that were lost on their way.", number(peer.sent_failures), to);
-    if (peer.received_failures != 0)
-      families.counter("etcd_network_peer_received_failures_total", "Messages that could not be taken.", number(peer.received_failures), from);
     add_durations(families, "etcd_network_peer_round_trip_time_seconds", "Round trip times to other members.", peer.round_trips, transport::PeerNumbers::kFirstRoundTripBucket, to);
     add_snapshots(families, "send", peer.snapshots_sent, to);
     add_snapshots(families, "receive", peer.snapshots_received, from);

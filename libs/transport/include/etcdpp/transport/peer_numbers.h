@@ -47,7 +47,8 @@ struct SnapshotNumbers {
 struct PeerNumbers {
   static constexpr base::Duration kFirstRoundTripBucket = std::chrono::microseconds(100);
 
-  raft::NodeId id = raft::kNone;
+  raft::NodeId id = raft::kNone;  ///< kNone stands for all unknown senders; only their failures have a meaning
+  bool member = false;            ///< false before it is added to the cluster, and after its removal
   std::optional<base::Instant> active_since{};  ///< empty while no message passes; the metric etcd_network_active_peers counts the others
   std::uint64_t times_disconnected = 0;
   std::uint64_t sent_bytes = 0;  ///< of messages, without HTTP
