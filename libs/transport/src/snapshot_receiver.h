@@ -11,7 +11,7 @@ namespace etcdpp::transport {
 
 /// Takes the databases that other members send: POST /raft/snapshot. The member stores them in the thread `snapshot`.
 ///
-/// Limit: one at a time. A sender that sends nothing for a minute is given up.
+/// Limit: one at a time. A sender that sends nothing is given up after a minute, or after 2 s if another one wants to send.
 class SnapshotReceiver {
  public:
   explicit SnapshotReceiver(std::shared_ptr<Context> context) : context_(std::move(context)), worker_("snapshot") {}
