@@ -24,7 +24,7 @@ MEGABYTES = 150
 
 
 def fill(port):
-    """Enough data that the commands below take longer than half a second when they are paused for that time."""
+    """Enough data that the commands below take longer than half a second in slow motion."""
     connection = http.client.HTTPConnection("127.0.0.1", port)
     for n in range(MEGABYTES):
         put = {"key": base64.b64encode(f"large/{n}".encode()).decode(), "value": base64.b64encode(os.urandom(1 << 20)).decode()}
@@ -36,12 +36,13 @@ def fill(port):
 
 
 def shows_a_bar(what, *command):
-    """A bar appears after half a second. So the command is paused for that time, and a fast machine shows the bar, too."""
+    """A bar appears after half a second. So the command runs in slow motion until then, and a fast machine shows the bar, too."""
     terminal = Terminal(CTL, *command)
-    time.sleep(0.1)
-    terminal.process.send_signal(signal.SIGSTOP)
-    time.sleep(0.6)
-    terminal.process.send_signal(signal.SIGCONT)
+    while terminal.process.poll() is None and not re.search(BAR, terminal.seen):
+        terminal.process.send_signal(signal.SIGSTOP)
+        terminal.read_while(lambda: True, seconds=0.15)
+        terminal.process.send_signal(signal.SIGCONT)
+        time.sleep(0.002)
     terminal.finish(what, 0)
     check(f"{what}: a bar with the rate", re.search(BAR, terminal.seen), terminal.seen[-500:])
 
