@@ -148,9 +148,11 @@ int main(int argc, char** argv) {
   while (sigwait(&signals, &signal) != 0) {
   }
   (*logger)->info("received signal; shutting down", {{"signal", signal == SIGINT ? "interrupt" : "terminated"}, {"started", started.load()}});
-  // A start can be killed at any time. The next start repeats it or continues it.
-  if (!started && removed) std::_Exit(1);
-  if (!started) die_by(signal, signals);
+  // A start can be killed at any time. The next start repeats it or continues it. A member that already serves is closed
+  // in order, even if start() has not returned yet.
+  const bool starting = !started && !served;
+  if (starting && removed) std::_Exit(1);
+  if (starting) die_by(signal, signals);
   starter.join();
   manager.stopping("Closing " + config.effective_data_dir());
   server->stop();
