@@ -15,7 +15,7 @@ import time
 
 sys.dont_write_bytecode = True
 from local_cluster import Client, LocalCluster, text
-from member import check, end
+from member import check, check_equal, end
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
 parser.add_argument("cluster")
@@ -71,6 +71,7 @@ with LocalCluster(options.cluster) as cluster:
     print(f"{options.keys} keys were put in {time.monotonic() - begin:.1f} s", flush=True)
 
     client = Client(cluster.ports[0])
+    check_equal("all keys are there", client.call("/v3/kv/range", MANY | {"countOnly": True}).get("count"), str(options.keys))
     client.call("/v3/lease/grant", {"ID": 77, "TTL": LEASE_SECONDS})
     client.call("/v3/kv/put", {"key": text("held"), "value": text("v"), "lease": 77})
     renewer = Client(cluster.ports[1])

@@ -55,7 +55,11 @@ class Socket {
   /// Reads until `end` has arrived, or nothing more comes.
   std::string read_until(std::string_view end) {
     std::string got;
-    for (std::string piece; !got.contains(end) && !(piece = read_some()).empty();) got += piece;
+    for (std::string piece; !(piece = read_some()).empty();) {
+      const std::size_t searched = got.size() - std::min(got.size(), end.size());
+      got += piece;
+      if (got.find(end, searched) != got.npos) break;
+    }
     return got;
   }
 
