@@ -165,8 +165,11 @@ struct Fixture {
     return socket.read_until("there is no such text");
   }
   static bool eventually(const std::function<bool()>& what) {
-    for (int i = 0; i < 1000 && !what(); ++i) std::this_thread::sleep_for(10ms);
-    return what();
+    for (int i = 0; i < 1000; ++i) {
+      if (what()) return true;
+      std::this_thread::sleep_for(10ms);
+    }
+    return false;
   }
 
   base::SystemClock clock;
