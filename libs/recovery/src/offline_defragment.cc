@@ -24,7 +24,7 @@ namespace {
 
 using BoltLock = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
 
-/// Takes the lock that a running etcd holds on its database. The lock of the log would not do, because the log may be anywhere.
+/// Takes the lock that a running etcd holds on its database. The lock of the log would not do, because --wal-dir may have put the log elsewhere.
 base::Result<BoltLock> lock_bolt_file(const std::string& path) {
   BoltLock file(std::fopen(path.c_str(), "re"), std::fclose);
   if (file && ::flock(::fileno(file.get()), LOCK_EX | LOCK_NB) == 0) return file;

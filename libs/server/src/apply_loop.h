@@ -92,7 +92,7 @@ class ApplyLoop {
     std::string wal_directory{};
     /// The value of --force-skip-entry: the entry to skip if it cannot be applied. 0 means none.
     std::uint64_t skipped_entry = 0;
-    /// If this is set, a change of users or roles does not stop the loop: it is left out, and this is called. AuthEnable always stops it.
+    /// With this function, the loop skips each change of users or roles and reports it here, instead of stopping. AuthEnable still stops the loop.
     std::function<void()> on_user_change{};
   };
 

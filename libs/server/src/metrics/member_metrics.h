@@ -85,7 +85,7 @@ struct MemberMetrics {
   /// In seconds: storing the database that another member sends, from its first byte on, and the last sync of it.
   Histogram received_database_save{exponential_bounds(0.1, 2, 10)};
   Histogram received_database_sync{exponential_bounds(0.001, 2, 14)};
-  /// Raft has accepted that database, and apply does not use it yet.
+  /// True from the moment when raft accepts a snapshot of another member until apply has installed it.
   std::atomic<bool> installing_snapshot{false};
 
   PromotionCounts promotions;
