@@ -103,7 +103,7 @@ with LocalCluster(options.cluster) as cluster:
     read_ms = [reader.end() for reader in readers]
     renewals.end()
     check("all keys were deleted on all members", not any(left), left)
-    check("no election", changes == 0, changes)
+    check("no election", changes == 0, cluster.warnings())
     check("the leader was never silent for longer than two heartbeats", silence <= 2 * HEARTBEAT_MS * options.slower, silence)
     check("the lease lives, and was renewed without an error", renewals.error is None, renewals.error)
     check("its key is there", client.call("/v3/kv/range", {"key": text("held")}).get("count") == "1")

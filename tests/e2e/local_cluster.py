@@ -3,6 +3,7 @@
 import base64
 import http.client
 import json
+import pathlib
 import shutil
 import subprocess
 import tempfile
@@ -45,6 +46,11 @@ class LocalCluster:
         self.tell("report")
         silence, changes, snapshots = self.process.stdout.readline().split()
         return float(silence), int(changes), int(snapshots)
+
+    def warnings(self):
+        """The warnings in the logs of the members, without those about slow requests."""
+        lines = (line for log in pathlib.Path(self.directory).glob("*.log") for line in log.read_text().splitlines())
+        return "\n".join(line for line in lines if '"level":"warn"' in line and "took too long" not in line and "request stats" not in line)
 
     def __enter__(self):
         return self

@@ -24,6 +24,9 @@ constexpr base::Duration kRetiredPause = std::chrono::milliseconds(100);
 // disk.
 constexpr std::uint64_t kTransactionSlack = 1u << 20;
 constexpr std::uint64_t kDeletionSlack = 4u << 20;
+// A commit shows headway after each so many rows. Its sync cannot show any, so it gets the time of a slow disk: 20 MB/s.
+constexpr std::size_t kHeadwayRows = 1'024;
+constexpr base::Duration kSlowDiskTimePerByte = std::chrono::nanoseconds(50);
 
 base::Bytes be64(std::uint64_t number) {
   base::Bytes out(8, '\0');
@@ -31,12 +34,8 @@ base::Bytes be64(std::uint64_t number) {
   return out;
 }
 
-// Writes the rows and operations of a buffer, and then the index of its last entry.
-base::Result<> write_buffer(WriteTransaction& transaction, const WriteBuffer& buffer) {
-  for (std::size_t i = 0; i < buffer.rows(); ++i) {
-    const Row row = buffer.row(i);
-    ETCDPP_TRY(transaction.append_row(row.key, row.value, WriteTransaction::Trailer::kBehind));
-  }
+// Writes what a buffer changes in the small buckets, and then the index of its last entry.
+base::Result<> write_small_buckets(WriteTransaction& transaction, const WriteBuffer& buffer) {
   for (const auto& [small, value] : buffer.small_operations()) {
     if (value) {
       ETCDPP_TRY(transaction.put(small.bucket, small.key, *value));
@@ -60,6 +59,7 @@ CommitLoop::~CommitLoop() = default;
 base::Result<bool> CommitLoop::step() {
   const bool answered = backend_.answer_requests();
   auto worked = commit_step();
+  headway_due_.store(base::Instant::min(), std::memory_order_relaxed);
   if (worked) {
     const bool committed = *worked;
     worked = copy_step();
@@ -126,7 +126,8 @@ base::Result<Commit> CommitLoop::write(const WriteBuffer* buffer, bool with_dele
   const Commit last = backend_.last_commit();
   Commit commit{.consistent_index = last.consistent_index, .term = last.term};
   if (buffer) {
-    ETCDPP_TRY(write_buffer(transaction, *buffer));
+    ETCDPP_TRY(write_rows(transaction, *buffer));
+    ETCDPP_TRY(write_small_buckets(transaction, *buffer));
     commit.rows = buffer->rows();
     commit.consistent_index = std::max(commit.consistent_index, buffer->applied_index());
     if (buffer->applied_term() > 0) commit.term = buffer->applied_term();
@@ -157,6 +158,21 @@ base::Result<Commit> CommitLoop::write(const WriteBuffer* buffer, bool with_dele
   commit.duration = clock_.now() - begun;
   backend_.committed(commit, buffer != nullptr, transaction.live_bytes());
   return commit;
+}
+
+base::Result<> CommitLoop::write_rows(WriteTransaction& transaction, const WriteBuffer& buffer) {
+  const base::Duration allowance = kSlowDiskTimePerByte * static_cast<std::int64_t>(buffer.bytes());
+  for (std::size_t i = 0; i < buffer.rows(); ++i) {
+    const Row row = buffer.row(i);
+    ETCDPP_TRY(transaction.append_row(row.key, row.value, WriteTransaction::Trailer::kBehind));
+    // On a full disk, each attempt writes the same rows again, which is no headway.
+    if ((i + 1) % kHeadwayRows == 0 && !out_of_space_) headway_due_.store(clock_.now() + allowance, std::memory_order_relaxed);
+  }
+  return {};
+}
+
+bool CommitLoop::keeps_up(base::Instant now) const {
+  return now < headway_due_.load(std::memory_order_relaxed) || !backend_.next_frozen();
 }
 
 base::Result<> CommitLoop::reserve(const Environment& environment, std::uint64_t growth) {

@@ -55,6 +55,23 @@ class EvenRows final : public DeletionSource {
   int slices_ = 0, aborted_ = 0;
 };
 
+// Calls a function within each transaction, after the rows of the buffer have been written.
+class WithinCommit final : public DeletionSource {
+ public:
+  explicit WithinCommit(std::function<void()> look) : look_(std::move(look)) {}
+
+  bool pending(std::uint64_t) override { return true; }
+  base::Result<> delete_some(DeletionBatch&) override {
+    look_();
+    return {};
+  }
+  void deletions_committed() override {}
+  void deletions_aborted() override {}
+
+ private:
+  std::function<void()> look_;
+};
+
 }  // namespace
 
 TEST_CASE("commit loop: deletions ride behind their entry, in slices, and leave the index alone") {
@@ -110,6 +127,33 @@ TEST_CASE("commit loop: deletions ride behind their entry, in slices, and leave 
   }
   CHECK(rows_of(*backend, Bucket::kMeta)[1].first == "finishedCompactRev");
   CHECK(backend->sizes().live == recount(*backend));
+}
+
+TEST_CASE("commit loop: it keeps up while it writes a large buffer, but not while a commit hangs") {
+  TestDirectory directory;
+  base::ManualClock clock;
+  auto backend = open_backend(test_options(directory, clock));
+  CommitLoop& loop = backend->commit_loop();
+  std::vector<bool> kept_up;
+  WithinCommit source([&] {
+    kept_up = {loop.keeps_up(clock.now() + std::chrono::milliseconds(500)), loop.keeps_up(clock.now() + std::chrono::seconds(2))};
+  });
+  loop.set_deletion_source(&source);
+
+  append(*backend, 1, 20'000, 1'000);
+  CHECK(loop.keeps_up(clock.now()));  // apply still has the buffer
+  backend->freeze();
+  CHECK_FALSE(loop.keeps_up(clock.now()));
+  REQUIRE(loop.step().value());
+  CHECK(kept_up == std::vector{true, false});
+  CHECK(loop.keeps_up(clock.now()));
+
+  // A small buffer inherits no time from the large one.
+  clock.advance(backend->options().deletion_pause);
+  append(*backend, 20'001, 20'010, 1'000);
+  backend->freeze();
+  REQUIRE(loop.step().value());
+  CHECK(kept_up == std::vector{false, false});
 }
 
 TEST_CASE("commit loop: a full map keeps the buffer, is told once, and deletions make room") {

@@ -413,7 +413,9 @@ void Member::compact_history() {
 }
 
 void Member::watch_commits(base::Instant now) {
-  if (backend()->committed_index() >= watched_index_) {
+  const auto database = backend();
+  // An entry that changes millions of rows delays the commit on every member. Another leader would do no better.
+  if (database->committed_index() >= watched_index_ || database->commit_loop().keeps_up(now)) {
     watched_index_ = state_.applied;
     watched_since_ = now;
   }

@@ -29,7 +29,7 @@ void RaftLoop::tick() {
     const raft::Status status = node_.raw().status();
     if (status.progress.size() > 1) note_late_heartbeats(silence, status.progress.size() - 1);
     const base::Duration uncommitted(ports_.member.uncommitted_for.load(std::memory_order_relaxed));
-    const bool waits = apply_->waits_for_commit() || uncommitted > MemberState::kLateCommit;
+    const bool waits = uncommitted > (apply_->waits_for_commit() ? base::Duration::zero() : MemberState::kLateCommit);
     const auto successor = standstill_.look(now, status, waits);
     if (!successor) return;
     ports_.logger.warn("this leader's disk stands still, and the others go on; handing over the leadership", {{"new-leader", base::hex(*successor)}});

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
@@ -73,6 +74,9 @@ class CommitLoop {
   /// The next time at which step() has something to do without a call of wake(): a commit that is tried again, or a
   /// slice of deletions.
   std::optional<base::Instant> next_due() const;
+  /// Whether no buffer waits for this loop, or the loop makes headway with a buffer of many rows. In both cases, a late
+  /// commit is not the fault of the disk. Threads: any.
+  bool keeps_up(base::Instant now) const;
 
   /// Calls step() until stop() is called or a fatal error occurs, and sleeps in between. Buffers that are frozen when
   /// stop() is called are committed first.
@@ -84,6 +88,7 @@ class CommitLoop {
  private:
   friend class Backend;
   base::Result<Commit> write(const WriteBuffer* buffer, bool with_deletions);
+  base::Result<> write_rows(WriteTransaction& transaction, const WriteBuffer& buffer);
   base::Result<> reserve(const Environment& environment, std::uint64_t growth);
   base::Result<bool> commit_step();
   base::Result<bool> copy_step();
@@ -106,6 +111,9 @@ class CommitLoop {
   std::unique_ptr<Defragmentation> copy_;
   std::optional<base::Instant> copy_at_;
   std::optional<base::Instant> look_at_retired_;
+
+  // If the running commit shows no more headway until this time, it counts as standing still.
+  std::atomic<base::Instant> headway_due_{base::Instant::min()};
 
   std::mutex mutex_;
   std::condition_variable ready_;
