@@ -7,7 +7,7 @@ usage: leader_changes.py <etcdppctl> <etcdppd>
 import os
 import signal
 import sys
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 
 from frames import varint
 from member import check, check_equal, end, wait_until
@@ -57,6 +57,25 @@ def ends_one_after_the_other():
         waiting.close()
 
 
+def renewals_while_the_leader_hangs():
+    renewals = 600
+    with Members(CTL, SERVER) as members, ThreadPoolExecutor(renewals) as pool:
+        leader, follower, _ = (members.all[name] for name in members.roles())
+        leader.call("/v3/lease/grant", {"ID": 7, "TTL": 600})
+
+        def descriptors():
+            return len(os.listdir(f"/proc/{follower.process.pid}/fd"))
+
+        most = before = descriptors()
+        leader.process.send_signal(signal.SIGSTOP)
+        answers = [pool.submit(follower.call, "/v3/lease/keepalive", {"ID": 7}) for _ in range(renewals)]
+        while wait(answers, timeout=0.05).not_done:
+            most = max(most, descriptors())
+        # Each client has a connection, and the follower has at most 128 to the old leader and 128 to the new one.
+        check("the follower does not open a connection for each renewal", most - before < renewals + 300, most - before)
+        check_equal("the new leader renews the lease for all", {answer.result().get("result", {}).get("TTL") for answer in answers}, {"600"})
+
+
 def forged_messages():
     with Members(CTL, SERVER, count=1) as members:
         member = members.all["m1"]
@@ -69,5 +88,6 @@ def forged_messages():
 
 requests_outlast_an_election()
 ends_one_after_the_other()
+renewals_while_the_leader_hangs()
 forged_messages()
 end()

@@ -22,8 +22,18 @@ class PeerClient::Question final : private net::HttpClientHandler, private net::
   Question(PeerClient& owner, std::vector<std::string> urls, net::OutgoingRequest request, base::Duration patience, Done<PeerAnswer> done)
       : owner_(owner), urls_(std::move(urls)), request_(std::move(request)), patience_(patience), done_(std::move(done)) {}
 
-  void ask_next() {
-    if (asked_ == urls_.size()) return end(base::Error(std::make_error_code(std::errc::host_unreachable), last_failure_));
+  static void line_up(std::unique_ptr<Question> question) {
+    Question& self = *question;
+    PeerClient& owner = self.owner_;
+    if (!owner.client_) return self.done_(base::Error(Errc::kStopped));
+    if (self.urls_.empty()) return self.done_(unreachable("the member has no URL"));
+    self.line_ = owner.lines_.try_emplace(self.urls_.front() + self.request_.target).first;
+    QuestionList& waiting = self.line_->second.waiting;
+    self.place_ = waiting.insert(waiting.end(), std::move(question));
+    owner.thread_.arm(self, owner.thread_.now() + self.patience_);
+    owner.advance(self.line_);
+  }
+  void send() {
     answer_ = {};
     net::OutgoingRequest request = request_;
     request.timeouts.read = patience_;
@@ -33,12 +43,20 @@ class PeerClient::Question final : private net::HttpClientHandler, private net::
   /// Destroys this object.
   void end(base::Result<PeerAnswer> answer) {
     Done<PeerAnswer> done = std::move(done_);
-    owner_.questions_.remove_if([this](const auto& question) { return question.get() == this; });
+    PeerClient& owner = owner_;
+    const Lines::iterator line = line_;
+    (call_ ? line->second.sent : line->second.waiting).erase(place_);
+    owner.advance(line);
     done(std::move(answer));
   }
 
  private:
-  void on_timer() override { on_failed("it has not answered in time"); }
+  static base::Error unreachable(std::string why) { return {std::make_error_code(std::errc::host_unreachable), std::move(why)}; }
+
+  void on_timer() override {
+    if (call_) on_failed("it has not answered in time");
+    else end(unreachable(urls_.front() + ": it has not answered the earlier requests in time"));
+  }
   void on_head(unsigned status, const net::HttpHeaders& headers) override {
     answer_.status = status;
     answer_.headers = headers;
@@ -49,9 +67,9 @@ class PeerClient::Question final : private net::HttpClientHandler, private net::
   }
   void on_end() override { end(std::move(answer_)); }
   void on_failed(const std::string& why) override {
-    last_failure_ = urls_[asked_++] + ": " + why;
+    if (++asked_ == urls_.size()) return end(unreachable(urls_.back() + ": " + why));
     call_.reset();
-    ask_next();
+    send();
   }
 
   PeerClient& owner_;
@@ -60,9 +78,10 @@ class PeerClient::Question final : private net::HttpClientHandler, private net::
   const base::Duration patience_;
   Done<PeerAnswer> done_;
   std::size_t asked_ = 0;
-  std::string last_failure_ = "the member has no URL";
+  Lines::iterator line_;
+  QuestionList::iterator place_;
   PeerAnswer answer_;
-  std::unique_ptr<net::HttpClientCall> call_;
+  std::unique_ptr<net::HttpClientCall> call_;  // null while the request waits in line
 };
 
 PeerClient::PeerClient(net::IoThread& thread) : thread_(thread), client_(std::in_place, thread) {}
@@ -70,17 +89,26 @@ PeerClient::~PeerClient() = default;
 
 void PeerClient::ask(std::vector<std::string> urls, net::OutgoingRequest request, base::Duration patience, Done<PeerAnswer> done) {
   auto question = std::make_unique<Question>(*this, std::move(urls), std::move(request), patience, std::move(done));
-  thread_.post([this, question = std::move(question)]() mutable {
-    Question& asked = *questions_.emplace_back(std::move(question));
-    if (client_) asked.ask_next();
-    else asked.end(base::Error(Errc::kStopped));
-  });
+  thread_.post([question = std::move(question)]() mutable { Question::line_up(std::move(question)); });
+}
+
+void PeerClient::advance(Lines::iterator line) {
+  auto& [sent, waiting] = line->second;
+  if (!waiting.empty() && sent.size() < kMostAtOnce) {
+    sent.splice(sent.end(), waiting, waiting.begin());
+    sent.back()->send();
+  }
+  if (sent.empty()) lines_.erase(line);
 }
 
 void PeerClient::stop() {
   std::promise<void> stopped;
   thread_.post([&] {
-    while (!questions_.empty()) questions_.front()->end(base::Error(Errc::kStopped));
+    while (!lines_.empty()) {
+      // The waiting requests end first. Otherwise they would be sent.
+      auto& [sent, waiting] = lines_.begin()->second;
+      (waiting.empty() ? sent : waiting).front()->end(base::Error(Errc::kStopped));
+    }
     client_.reset();
     stopped.set_value();
   });

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -27,29 +28,41 @@ struct PeerAnswer {
 
 /// Asks other members something over their peer ports. Messages of raft go another way (transport::Transport).
 ///
-/// Threads: ask() from any thread. `done` runs in the I/O thread. Limit: an answer has at most kMostBytes. Ownership: the thread
-/// must outlive the client.
+/// Threads: ask() from any thread. `done` runs in the I/O thread. Ownership: the thread must outlive the client.
+/// Limits: an answer has at most kMostBytes. Each request needs a connection, so at most kMostAtOnce of them are on their way to one
+/// path of one member. The others wait in line. Each waiter is an open RPC of a client, or a periodic check.
 class PeerClient {
  public:
   static constexpr std::size_t kMostBytes = 64u << 20;
+  static constexpr std::size_t kMostAtOnce = 128;
 
   explicit PeerClient(net::IoThread& thread);
   /// stop() must have been called if the thread still runs.
   ~PeerClient();
 
   /// Sends the request to the first of these URLs. If nobody answers there, the next one is asked, and so on. `done` gets the first
-  /// answer, or the last error, after `patience` for each URL at the latest.
+  /// answer, or the last error, after `patience` for each URL at the latest. A request also fails if it waits that long in line.
   void ask(std::vector<std::string> urls, net::OutgoingRequest request, base::Duration patience, Done<PeerAnswer> done);
   /// Ends all requests with an error. Call it while the thread still runs, but not in it.
   void stop();
 
  private:
   class Question;
+  using QuestionList = std::list<std::unique_ptr<Question>>;
+  /// The requests for one path of one member.
+  struct Line {
+    QuestionList sent;
+    QuestionList waiting;
+  };
+  using Lines = std::map<std::string, Line>;
+
+  /// Sends the first waiting request if there is room for it, and erases an empty line.
+  void advance(Lines::iterator line);
 
   net::IoThread& thread_;
   // Only the thread uses these.
   std::optional<net::HttpClient> client_;
-  std::list<std::unique_ptr<Question>> questions_;
+  Lines lines_;
 };
 
 }  // namespace etcdpp::server
