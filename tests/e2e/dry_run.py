@@ -43,6 +43,8 @@ def main():
         check_equal("del in JSON", (code, json.loads(text)["keys"], json.loads(text)["firstKeys"][0]), (0, 15, "app/00"))
         check_equal("del does it", run("del", "--prefix", "app/"), (0, "15\n"))
 
+        code, text = forecast("compaction", "compaction", "--dry-run", "0")
+        check("compaction 0 is possible, and removes nothing", code == run("compaction", "0")[0] == 0 and "remove nothing" in text, text)
         code, text = forecast("compaction", "compaction", "--dry-run", "10")
         check("compaction", code == 0 and "Nobody could read the 9 revisions from 1 to 9 any more" in text and text.endswith(NOTHING), text)
         check_equal("old revisions are still there", run("get", "app/00", "--rev", "5")[1], "app/00\nv\n")

@@ -65,9 +65,10 @@ Outcome<Forecast> forecast_compaction(Session& session, std::int64_t revision) {
   if (revision > now) return refused("mvcc: required revision is a future revision");
   const auto compacted = compacted_revision(**client, session.short_call());
   if (!compacted) return failed(compacted.error());
-  if (revision <= *compacted) return refused("mvcc: required revision has been compacted");
+  // A store that was never compacted accepts revision 0, too.
+  if (revision <= (*compacted == 0 ? -1 : *compacted)) return refused("mvcc: required revision has been compacted");
   const std::int64_t oldest = std::max<std::int64_t>(*compacted, 1);
-  if (revision == oldest) return Forecast{.what = "This would remove nothing, because there is no history before revision " + std::to_string(revision) + "."};
+  if (revision <= oldest) return Forecast{.what = "This would remove nothing, because there is no history before revision " + std::to_string(revision) + "."};
   return Forecast{.what = "This would remove the history before revision " + std::to_string(revision) + ". Nobody could read the " +
                           counted(revision - oldest, "revision") + " from " + std::to_string(oldest) + " to " + std::to_string(revision - 1) +
                           " any more, and watches that begin there would end. The present keys and values stay (revision " + std::to_string(now) + ")."};

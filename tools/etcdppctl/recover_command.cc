@@ -16,6 +16,7 @@
 #include "recover_report.h"
 #include "scratch_directory.h"
 #include "session.h"
+#include "shell_words.h"
 
 namespace etcdpp::ctl {
 namespace {
@@ -98,11 +99,10 @@ class Recovery {
     ETCDPP_ASSIGN(const auto count, inspect::database::count_keys(env_, snapshot_, progress_));
     report_.keys = count.keys;
     report_.old_revision = count.revision;
-    ETCDPP_ASSIGN(const auto old, inspect::database::hash_of_file(env_, snapshot_, 0, progress_));
-    old_hash_ = old.hash;
+    ETCDPP_ASSIGN(const std::string token, choose_token());
     for (const auto& [name, urls] : wish_.cluster) {
       // All members are equal, so one tells what a dry run needs to know.
-      if (!wish_.dry_run || report_.created.empty()) ETCDPP_TRY(restore(name, urls));
+      if (!wish_.dry_run || report_.created.empty()) ETCDPP_TRY(restore(name, urls, token));
       report_.created.push_back({name, wish_.directory_of(name), start_command(name, urls)});
     }
     ETCDPP_ASSIGN(const auto hash, inspect::database::hash_of_file(env_, unpublished(report_.created.front().name), 0, progress_));
@@ -161,14 +161,14 @@ class Recovery {
     return {};
   }
 
-  base::Result<> restore(const std::string& name, const std::vector<config::Url>& urls) {
+  base::Result<> restore(const std::string& name, const std::vector<config::Url>& urls, const std::string& token) {
     progress_.begin("writing " + name, 0);
     ETCDPP_ASSIGN(const recovery::Restored restored, recovery::restore({.env = env_,
                                                                         .clock = clock_,
                                                                         .snapshot = snapshot_,
                                                                         .member = {.name = name,
                                                                                    .initial_cluster = config::initial_cluster_text(wish_.cluster),
-                                                                                   .initial_cluster_token = token(),
+                                                                                   .initial_cluster_token = token,
                                                                                    .initial_advertise_peer_urls = config::join_urls(urls)},
                                                                         .resolve = config::address_of,
                                                                         .data_dir = unpublished(name),
@@ -185,9 +185,10 @@ class Recovery {
 
   /// With the old token and the old addresses, the cluster would get its old id, and old members could join it. The hash keeps two
   /// clusters apart that had the same id.
-  std::string token() const {
+  base::Result<std::string> choose_token() {
     if (!wish_.token.empty()) return wish_.token;
-    return "recovered-" + hex(report_.members.front().cluster_id()) + "-" + std::to_string(report_.choice.end.index) + "-" + std::to_string(old_hash_);
+    ETCDPP_ASSIGN(const auto old, inspect::database::hash_of_file(env_, snapshot_, 0, progress_));
+    return "recovered-" + hex(report_.members.front().cluster_id()) + "-" + std::to_string(report_.choice.end.index) + "-" + std::to_string(old.hash);
   }
 
   std::string start_command(const std::string& name, const std::vector<config::Url>& urls) const {
@@ -196,8 +197,10 @@ class Recovery {
     for (const config::Url& url : urls) peers.push_back(listening(url, url.port()));
     config::Url advertised = urls.front();
     advertised.host = advertised.host.substr(0, advertised.host.rfind(':')) + ":" + std::to_string(kClientPort);
-    return std::string(wish_.format == recovery::Format::kEtcd ? "etcd" : "etcdppd") + " --name " + name + " --data-dir " + wish_.directory_of(name) + " --listen-peer-urls " +
-           config::join_urls(peers) + " --listen-client-urls " + listening(urls.front(), kClientPort).text() + " --advertise-client-urls " + advertised.text();
+    const auto flag = [](const std::string& flag_name, const std::string& value) { return " --" + flag_name + " " + shell_quote(value); };
+    return (wish_.format == recovery::Format::kEtcd ? "etcd" : "etcdppd") + flag("name", name) + flag("data-dir", wish_.directory_of(name)) +
+           flag("listen-peer-urls", config::join_urls(peers)) + flag("listen-client-urls", listening(urls.front(), kClientPort).text()) +
+           flag("advertise-client-urls", advertised.text());
   }
 
   /// Gives the finished directories their names.
@@ -218,7 +221,6 @@ class Recovery {
   base::ProgressBar& progress_;
   const std::string snapshot_ = scratch_.path() + "/snapshot.db";
   const std::string new_ = scratch_.path() + "/new";
-  std::uint32_t old_hash_ = 0;  // before the revision is raised
   RecoverReport report_;
 };
 

@@ -1,5 +1,8 @@
 #include "shell_words.h"
 
+#include <algorithm>
+#include <cctype>
+
 #include "go_text.h"
 
 namespace etcdpp::ctl {
@@ -46,6 +49,14 @@ std::optional<std::vector<std::string>> shell_words(std::string_view line) {
     line.remove_prefix(used);
   }
   return words;
+}
+
+std::string shell_quote(std::string_view word) {
+  const auto plain = [](unsigned char c) { return std::isalnum(c) || std::string_view("%+,-./:=@_").contains(c); };
+  if (!word.empty() && std::ranges::all_of(word, plain)) return std::string(word);
+  std::string quoted = "'";
+  for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
 }
 
 }  // namespace etcdpp::ctl
