@@ -171,10 +171,6 @@ base::Result<> CommitLoop::write_rows(WriteTransaction& transaction, const Write
   return {};
 }
 
-bool CommitLoop::keeps_up(base::Instant now) const {
-  return now < headway_due_.load(std::memory_order_relaxed) || !backend_.next_frozen();
-}
-
 base::Result<> CommitLoop::reserve(const Environment& environment, std::uint64_t growth) {
   Preallocation& blocks = *backend_.preallocation_;
   const std::uint64_t wanted = environment.allocated_bytes() + growth;

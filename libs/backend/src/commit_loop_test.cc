@@ -129,31 +129,29 @@ TEST_CASE("commit loop: deletions ride behind their entry, in slices, and leave 
   CHECK(backend->sizes().live == recount(*backend));
 }
 
-TEST_CASE("commit loop: it keeps up while it writes a large buffer, but not while a commit hangs") {
+TEST_CASE("commit loop: it makes headway while it writes a large buffer, but not while a commit hangs") {
   TestDirectory directory;
   base::ManualClock clock;
   auto backend = open_backend(test_options(directory, clock));
   CommitLoop& loop = backend->commit_loop();
-  std::vector<bool> kept_up;
+  std::vector<bool> headway;
   WithinCommit source([&] {
-    kept_up = {loop.keeps_up(clock.now() + std::chrono::milliseconds(500)), loop.keeps_up(clock.now() + std::chrono::seconds(2))};
+    headway = {loop.makes_headway(clock.now() + std::chrono::milliseconds(500)), loop.makes_headway(clock.now() + std::chrono::seconds(2))};
   });
   loop.set_deletion_source(&source);
 
   append(*backend, 1, 20'000, 1'000);
-  CHECK(loop.keeps_up(clock.now()));  // apply still has the buffer
   backend->freeze();
-  CHECK_FALSE(loop.keeps_up(clock.now()));
+  CHECK_FALSE(loop.makes_headway(clock.now()));
   REQUIRE(loop.step().value());
-  CHECK(kept_up == std::vector{true, false});
-  CHECK(loop.keeps_up(clock.now()));
+  CHECK(headway == std::vector{true, false});
 
   // A small buffer inherits no time from the large one.
   clock.advance(backend->options().deletion_pause);
   append(*backend, 20'001, 20'010, 1'000);
   backend->freeze();
   REQUIRE(loop.step().value());
-  CHECK(kept_up == std::vector{false, false});
+  CHECK(headway == std::vector{false, false});
 }
 
 TEST_CASE("commit loop: a full map keeps the buffer, is told once, and deletions make room") {

@@ -245,13 +245,16 @@ bool ApplyLoop::is_long(const etcdserverpb::InternalRaftRequest& request) {
 }
 
 void ApplyLoop::apply_request(const raft::Entry& entry, const etcdserverpb::InternalRaftRequest& request) {
-  if (entries_ == Entries::kShort && is_long(request)) {
+  const bool takes_long = is_long(request);
+  if (takes_long && entries_ == Entries::kShort) {
     long_entry_waits_.store(true, std::memory_order_release);
     return;
   }
   const std::uint64_t id = request.id() != 0 ? request.id() : request.header().id();
   const bool refused = has_bug(KnownBug::kResultByLocalCompaction) && request.has_compaction() && !state_->store.compaction().idle();
+  long_entry_runs_.store(takes_long, std::memory_order_relaxed);
   Applied applied = refused ? Applied{base::Error(mvcc::Errc::kCompacted)} : applier_.apply(request, entry.index, ports_.waiters.waits(id));
+  long_entry_runs_.store(false, std::memory_order_relaxed);
   if (!applied.response && is_fatal(applied.response.error())) {
     ports_.failure.report("database cannot be read while applying", applied.response.error());
     return;

@@ -112,6 +112,8 @@ class ApplyLoop {
   bool step(Entries entries = Entries::kAll);
   /// Whether the next entry touches many rows, and waits for step(kAll). Threads: any.
   bool long_entry_waits() const { return long_entry_waits_.load(std::memory_order_acquire); }
+  /// Whether such an entry is being applied now. Threads: any.
+  bool long_entry_runs() const { return long_entry_runs_.load(std::memory_order_relaxed); }
   /// Whether entries wait until the database has room for their changes. Threads: any.
   bool waits_for_commit() const { return waits_for_commit_.load(std::memory_order_relaxed); }
   /// Whether nothing has arrived since the last step. Threads: any.
@@ -185,6 +187,7 @@ class ApplyLoop {
   std::string storage_version_;
   Entries entries_ = Entries::kAll;  // the argument of the present step
   std::atomic<bool> long_entry_waits_{false};
+  std::atomic<bool> long_entry_runs_{false};
   std::atomic<bool> waits_for_commit_{false};
   std::atomic<std::uint64_t> installing_index_{0};  // of the last snapshot in the queue
   bool facts_changed_ = false;

@@ -415,7 +415,8 @@ void Member::compact_history() {
 void Member::watch_commits(base::Instant now) {
   const auto database = backend();
   // An entry that changes millions of rows delays the commit on every member. Another leader would do no better.
-  if (database->committed_index() >= watched_index_ || database->commit_loop().keeps_up(now)) {
+  const bool busy = apply_loop_->long_entry_runs() || database->commit_loop().makes_headway(now);
+  if (busy || database->committed_index() >= watched_index_) {
     watched_index_ = state_.applied;
     watched_since_ = now;
   }

@@ -25,7 +25,7 @@ struct MemberState {
   /// The time when this member last lost a leader, in nanoseconds of the monotonic clock. 0 means never.
   std::atomic<std::int64_t> leader_lost_at{0};
   /// At the last tick: how long the oldest applied change has been waiting for its commit to the database, in nanoseconds.
-  /// The time begins anew whenever the commit loop keeps up (backend::CommitLoop::keeps_up).
+  /// The time stays at zero while the member applies or commits very many rows.
   std::atomic<std::int64_t> uncommitted_for{0};
   /// If changes wait longer than this for their commit, the member is not ready, and should not lead.
   static constexpr base::Duration kLateCommit = std::chrono::seconds(5);

@@ -74,9 +74,9 @@ class CommitLoop {
   /// The next time at which step() has something to do without a call of wake(): a commit that is tried again, or a
   /// slice of deletions.
   std::optional<base::Instant> next_due() const;
-  /// Whether no buffer waits for this loop, or the loop makes headway with a buffer of many rows. In both cases, a late
-  /// commit is not the fault of the disk. Threads: any.
-  bool keeps_up(base::Instant now) const;
+  /// Whether the loop is busy with a buffer of many rows, and advances. Such a commit may be late although the disk is well.
+  /// Threads: any.
+  bool makes_headway(base::Instant now) const { return now < headway_due_.load(std::memory_order_relaxed); }
 
   /// Calls step() until stop() is called or a fatal error occurs, and sleeps in between. Buffers that are frozen when
   /// stop() is called are committed first.
