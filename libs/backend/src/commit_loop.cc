@@ -275,7 +275,8 @@ base::Result<> CommitLoop::run() {
     if (worked) continue;
     const auto due = next_due();
     std::unique_lock lock(mutex_);
-    if (stopping_) return {};
+    // A buffer may have been frozen between the last step and stop().
+    if (stopping_ && !woken_) return {};
     const auto something = [&]() ETCDPP_WITH_LOCK(mutex_) { return woken_ || stopping_; };
     if (due) {
       ready_.wait_until(lock, *due, something);
