@@ -36,12 +36,23 @@ bool ReadIndexer::ask(Round& round) {
   return start_round_(std::move(context));
 }
 
+void ReadIndexer::end_late_waits(AnswerBatch& answers) {
+  // The reads with the lowest index have waited longest.
+  while (!waiting_for_apply_.empty()) {
+    std::vector<Read>& oldest = waiting_for_apply_.begin()->second;
+    if (oldest.front().deadline > clock_.now() - kApplyPatience) return;
+    answer(std::move(oldest), base::Error(Errc::kTimeout), answers);
+    waiting_for_apply_.erase(waiting_for_apply_.begin());
+  }
+}
+
 bool ReadIndexer::step(AnswerBatch& answers) {
   bool did = false;
   std::vector<Read> reads;
   {
     std::lock_guard lock(mutex_);
     reads.swap(gathered_);
+    end_late_waits(answers);
   }
   if (!reads.empty()) {
     did = true;

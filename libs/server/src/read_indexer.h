@@ -23,9 +23,12 @@ namespace etcdpp::server {
 /// everything that was committed at that time (raft thesis, 6.4). All waiting reads share a round.
 ///
 /// Threads: request() from any thread, release() from the apply loop, everything else from the raft loop. Limit: each read
-/// is answered by its deadline, and each one belongs to an open call, whose number is limited.
+/// is confirmed by its deadline, and answered at most kApplyPatience later.
 class ReadIndexer {
  public:
+  /// A confirmed read may outlast a long entry, as in etcd. But while a disk hangs, abandoned reads must not pile up.
+  static constexpr base::Duration kApplyPatience = std::chrono::seconds(30);
+
   using ReadDone = std::move_only_function<void(base::Result<>)>;
   /// Starts a ReadIndex round of raft with this context. If the inbox is full, it returns false, and is called again
   /// later.
@@ -73,6 +76,7 @@ class ReadIndexer {
   };
   void answer(std::vector<Read> reads, const base::Result<>& result, AnswerBatch& answers);
   bool ask(Round& round);
+  void end_late_waits(AnswerBatch& answers) ETCDPP_WITH_LOCK(mutex_);
 
   RequestIdGenerator& ids_;
   const base::Clock& clock_;

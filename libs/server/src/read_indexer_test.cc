@@ -126,3 +126,19 @@ TEST_CASE("read indexer: asked again after half a second, given up at the deadli
   f.answers.flush();
   CHECK(f.log == "b etcdserver: leader changed;");
 }
+
+TEST_CASE("read indexer: a confirmed read waits for a slow apply loop, but not for ever") {
+  Fixture f;
+  f.ask("a");
+  f.step();
+  f.confirm({5, f.rounds[0]});
+  f.clock.advance(std::chrono::seconds(8));
+  f.ask("b");
+  f.step();
+  f.confirm({6, f.rounds[1]});
+  CHECK(f.log.empty());
+  f.clock.advance(server::ReadIndexer::kApplyPatience);
+  f.step();
+  f.release(6);
+  CHECK(f.log == "a etcdserver: request timed out;b ok;");
+}
