@@ -19,11 +19,11 @@ raft::Index TransferHolds::limit(raft::Index wanted, const std::function<std::op
     const std::optional<raft::Index> has = match(to);
     const bool too_much = appended_ - hold.appended_before > kMostBytes;
     if (too_much) given_up.push_back(to);
-    if (!has || *has >= hold.index || too_much) {
+    if (!has || *has >= std::max(hold.index, wanted) || too_much) {
       it = holds_.erase(it);
       continue;
     }
-    allowed = std::min(allowed, hold.index);
+    allowed = std::min(allowed, std::max(hold.index, *has));
     ++it;
   }
   return allowed;

@@ -21,7 +21,10 @@ TEST_CASE("transfer holds: the log stays until the other member has caught up") 
   // The body is newer than the message that announced it.
   holds.end(2, true, 150);
   CHECK(limit(500) == 150);
-  matches[2] = 150;
+  // After the installation, the member needs the entries that were written meanwhile.
+  matches[2] = 160;
+  CHECK(limit(500) == 160);
+  matches[2] = 500;
   CHECK(limit(500) == 300);
   holds.end(3, false, 0);
   CHECK(limit(500) == 500);
@@ -29,6 +32,7 @@ TEST_CASE("transfer holds: the log stays until the other member has caught up") 
   // A member that was removed holds nothing, nor does one that is too slow.
   holds.begin(9, 100);
   CHECK(limit(500) == 500);
+  matches[2] = 0;
   holds.begin(2, 200);
   holds.appended(TransferHolds::kMostBytes);
   CHECK(limit(500) == 200);
