@@ -392,8 +392,9 @@ std::size_t WatchHub::match(const WatcherSet& set, std::span<const RevisionEvent
   touched_.clear();
   matches_.clear();
   previous_.clear();
+  std::size_t previous_bytes = 0;
   for (std::uint32_t r = 0; r < revisions.size(); ++r) {
-    if (matches_.size() >= options_.matches_per_pass) return r;
+    if (matches_.size() >= options_.matches_per_pass || previous_bytes > options_.bytes_per_response) return r;
     const std::int64_t revision = revisions[r].revision();
     for (std::uint32_t e = 0; e < revisions[r].size(); ++e) {
       const Event event = revisions[r][e];
@@ -403,7 +404,8 @@ std::size_t WatchHub::match(const WatcherSet& set, std::span<const RevisionEvent
         if (watcher.pass != pass_) {
           watcher.pass = pass_;
           watcher.slot = static_cast<std::uint32_t>(touched_.size());
-          touched_.push_back({.watcher = &watcher, .first = 0, .count = 0, .revisions = 0, .bytes = 0, .room = cut ? watcher.stream->sink.room() : 0, .last = 0, .cut = 0});
+          const std::size_t room = cut || watcher.prev_kv ? watcher.stream->sink.room() : 0;
+          touched_.push_back({.watcher = &watcher, .first = 0, .count = 0, .revisions = 0, .bytes = 0, .room = room, .last = 0, .cut = 0});
         }
         Touched& touched = touched_[watcher.slot];
         if (touched.cut != 0) return;
@@ -416,6 +418,13 @@ std::size_t WatchHub::match(const WatcherSet& set, std::span<const RevisionEvent
           ++touched.revisions;
         }
         touched.bytes += event.encoded.size();
+        // A small event can have a large previous value. Once the room is exceeded, the exact size no longer matters.
+        if (watcher.prev_kv && !event.creates && touched.bytes <= touched.room) {
+          const std::size_t known = previous_.size();
+          const std::size_t bytes = previous_value(revisions[r], e).size();
+          touched.bytes += bytes;
+          if (previous_.size() > known) previous_bytes += bytes;
+        }
         ++touched.count;
         matches_.push_back({watcher.slot, r, e});
       });

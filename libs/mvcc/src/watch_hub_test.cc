@@ -314,6 +314,29 @@ TEST_CASE("watch hub: a range of large revisions comes in one response while the
   for (const auto& sink : sinks) CHECK(std::accumulate(sink->responses.begin(), sink->responses.end(), 0) == 10);
 }
 
+TEST_CASE("watch hub: previous values count towards the size of a response") {
+  struct NarrowSink final : WatchSink {
+    std::size_t events = 0, most = 0;
+    std::size_t room() const override { return 25'000; }
+    void send(const WatchDelivery& delivery) override {
+      events += delivery.events.size();
+      most = std::max(most, delivery.events.size());
+    }
+  };
+  Hub h;
+  NarrowSink synced, late;
+  for (int i = 0; i < 50; ++i) h.store.put("k" + std::to_string(i), std::string(10'000, 'v'));
+  h.hub.create(h.hub.open(synced, h.now), {.range = KeyRange::of("k", "l"), .prev_kv = true});
+  for (int i = 0; i < 50; ++i) h.store.put("k" + std::to_string(i), "small");
+  h.run();
+  h.hub.create(h.hub.open(late, h.now), {.range = KeyRange::of("k", "l"), .start_revision = 52, .prev_kv = true});
+  h.run();
+  for (const NarrowSink* sink : {&synced, &late}) {
+    CHECK(sink->events == 50);
+    CHECK(sink->most == 3);
+  }
+}
+
 TEST_CASE("watch hub: progress on request only when all watchers are where the store is") {
   Hub h;
   FakeSink sink;
