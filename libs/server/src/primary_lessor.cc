@@ -89,7 +89,9 @@ void PrimaryLessor::renew(Renewal renewal) {
   if (confirmed_at_ < now - options_.election_timeout / 2) confirm_leadership();
   if (!trusted) return;
   if (!renewal.applied && (!options_.fast_keep_alive || !ports_.lessor->exists(renewal.id))) {
-    ports_.when_applied([this, renewal = std::move(renewal)](base::Result<> applied) mutable {
+    const auto waiting = waiting_for_apply_.insert(renewal.id);
+    ports_.when_applied([this, waiting, renewal = std::move(renewal)](base::Result<> applied) mutable {
+      waiting_for_apply_.erase(waiting);
       if (!applied) return renewal.done(applied.error());
       renewal.applied = true;
       renew(std::move(renewal));
@@ -128,7 +130,9 @@ void PrimaryLessor::clear_checkpoint(Renewal renewal) {
   etcdserverpb::LeaseCheckpointRequest request;
   request.add_checkpoints()->set_id(renewal.id);
   renewal.cleared = ports_.lessor->offered();
-  propose(RequestField::kLeaseCheckpoint, request, [this, renewal = std::move(renewal)](const base::Result<ResponseMessage>& applied) mutable {
+  const auto waiting = waiting_for_apply_.insert(renewal.id);
+  propose(RequestField::kLeaseCheckpoint, request, [this, waiting, renewal = std::move(renewal)](const base::Result<ResponseMessage>& applied) mutable {
+    waiting_for_apply_.erase(waiting);
     if (!applied) return renewal.done(applied.error());
     renew(std::move(renewal));
   });
@@ -198,11 +202,12 @@ void PrimaryLessor::propose_due() {
 }
 
 void PrimaryLessor::propose_revocations() {
-  // These renewals came in time, and wait until this member knows that it still leads.
+  // These renewals came in time, and wait until this member knows that it still leads, or until apply has caught up.
   std::unordered_set<lease::LeaseId> renewing;
   for (const Renewal& renewal : waiting_for_confirmation_) renewing.insert(renewal.id);
+  const auto spared = [&](lease::LeaseId id) { return renewing.contains(id) || waiting_for_apply_.contains(id); };
   while (!refused_ && bytes_in_flight_ < kMaxBytesInFlight) {
-    const auto expired = ports_.lessor->take_expired(ticked_at_, kRevocationsAtOnce, [&renewing](lease::LeaseId id) { return renewing.contains(id); });
+    const auto expired = ports_.lessor->take_expired(ticked_at_, kRevocationsAtOnce, spared);
     for (const lease::LeaseId id : expired) {
       etcdserverpb::LeaseRevokeRequest request;
       request.set_id(id);

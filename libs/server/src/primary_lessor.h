@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <vector>
 
 #include <etcdpp/base/clock.h>
@@ -127,6 +128,8 @@ class PrimaryLessor {
   bool confirming_ = false;
   std::vector<Renewal> waiting_for_confirmation_;
   std::vector<Renewal> waiting_for_leader_;
+  /// The lease of each renewal that waits for the apply loop.
+  std::multiset<lease::LeaseId> waiting_for_apply_;
   base::Instant ticked_at_{};
   std::size_t bytes_in_flight_ = 0;
   bool proposing_ = false;  ///< True during propose_due().

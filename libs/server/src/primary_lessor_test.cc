@@ -362,5 +362,38 @@ TEST_CASE("primary lessor: whatever befalls a cluster, no lease ends before the 
   CHECK(checkpoints > 10'000);
 }
 
+TEST_CASE("primary lessor: a lease stays while a renewal that came in time waits for apply") {
+  std::size_t waited = 0;
+  // The seeds decide whether the renewal waits for an earlier entry, for the removal of a checkpoint, or not at all.
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    CAPTURE(seed);
+    Cluster c(seed);
+    Node& n = c.node(c.leader);
+    const auto pass = [&](base::Duration time, bool applies) {
+      for (const Instant end = c.clock.now() + time; c.clock.now() < end; c.clock.advance(100ms)) {
+        while (!c.tail.empty()) c.commit();
+        if (applies) c.catch_up(n, c.log.size());
+        for (auto& round : std::exchange(n.rounds, {})) round.done({});
+        n.primary->tick(c.clock.now());
+      }
+    };
+    pass(1s, true);
+    REQUIRE(n.lessor->grant(77, 10, c.clock.now()));
+    pass(9s, true);
+    c.grant();
+    pass(100ms, false);
+    std::optional<base::Result<std::int64_t>> ttl;
+    n.primary->renew(77, c.clock.now(), [&](base::Result<std::int64_t> answer) { ttl = std::move(answer); });
+    pass(4s, false);
+    waited += ttl ? 0 : 1;
+    pass(1s, true);
+    REQUIRE(ttl);
+    if (!*ttl && ttl->error().code == Errc::kTooManyRequests) continue;
+    CHECK(ttl->value() == 10);
+    CHECK(n.lessor->exists(77));
+  }
+  CHECK(waited > 20);
+}
+
 }  // namespace
 }  // namespace etcdpp::server
