@@ -6,6 +6,7 @@ usage: leader_changes.py <etcdppctl> <etcdppd>
 
 import os
 import signal
+import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor, wait
 
@@ -76,6 +77,24 @@ def renewals_while_the_leader_hangs():
         check_equal("the new leader renews the lease for all", {answer.result().get("result", {}).get("TTL") for answer in answers}, {"600"})
 
 
+def failover_on_slow_disks():
+    with Members(CTL, SERVER, flags={"--election-timeout": 3000}) as members:
+        leader, *followers = (members.all[name] for name in members.roles())
+        term = int(header(leader)["raft_term"])
+        slow = "exec strace -f -o /dev/null -e trace=fdatasync -e inject=fdatasync:delay_enter=80000 -p "
+        tracers = [subprocess.Popen(slow + str(member.process.pid), shell=True, stderr=subprocess.PIPE, text=True) for member in followers]
+        if all(["attached" in tracer.stderr.readline() for tracer in tracers]):
+            leader.end(kill=True)
+            wait_until("the others go on", lambda: followers[0].ctl("put", "a", "1")[0] == 0)
+            elections = int(header(followers[0])["raft_term"]) - term
+            check("an election has time for its syncs", elections <= 4, elections)
+        else:
+            print("SKIPPED: a failover on slow disks, because strace is missing or may not attach", flush=True)
+        for tracer in tracers:
+            tracer.terminate()
+            tracer.communicate()
+
+
 def forged_messages():
     with Members(CTL, SERVER, count=1) as members:
         member = members.all["m1"]
@@ -89,5 +108,6 @@ def forged_messages():
 requests_outlast_an_election()
 ends_one_after_the_other()
 renewals_while_the_leader_hangs()
+failover_on_slow_disks()
 forged_messages()
 end()

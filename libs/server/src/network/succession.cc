@@ -1,5 +1,6 @@
 #include "succession.h"
 
+#include <utility>
 #include <vector>
 
 #include "../member.h"
@@ -10,6 +11,8 @@ namespace {
 
 constexpr base::Duration kTurn = std::chrono::milliseconds(30);
 constexpr base::Duration kAgain = std::chrono::milliseconds(100);
+/// A vote takes two syncs in a row. On a slow disk, a new attempt after kAgain would cancel every election.
+constexpr base::Duration kVoting = std::chrono::milliseconds(300);
 constexpr base::Duration kRest = std::chrono::seconds(10);
 
 }  // namespace
@@ -19,7 +22,7 @@ void Succession::process_ended(raft::NodeId id) {
   const base::Instant now = thread_.now();
   const raft::Term term = state.term.load();
   if (state.leader != id || term == last_term_ || (last_time_ != base::Instant{} && now < last_time_ + kRest)) return;
-  last_term_ = term;
+  last_term_ = seen_term_ = term;
   ended_ = id;
   last_time_ = now;
   member_.basics().logger.warn("the process of the leader has ended; electing another one", {{"leader", base::hex(id)}, {"term", term}});
@@ -44,6 +47,8 @@ void Succession::on_timer() {
   // Raft may not have forgotten the old leader yet, if another thread runs it.
   const raft::NodeId leader = member_.state().leader;
   if ((leader != raft::kNone && leader != ended_) || thread_.now() > until_) return;
+  const raft::Term term = member_.state().term;
+  if (std::exchange(seen_term_, term) != term) return thread_.arm(*this, thread_.now() + kVoting);
   member_.raft_loop().campaign_without_leader();
   run_();
   thread_.arm(*this, thread_.now() + kAgain);

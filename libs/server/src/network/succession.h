@@ -34,6 +34,7 @@ class Succession final : private net::Timer {
   const std::function<void()> run_;
   raft::NodeId ended_ = raft::kNone;
   raft::Term last_term_ = 0;
+  raft::Term seen_term_ = 0;  // a higher term shows that somebody has begun to ask for votes
   base::Instant last_time_{};
   base::Instant until_{};
 };
