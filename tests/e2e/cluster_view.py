@@ -5,23 +5,14 @@ usage: cluster_view.py <etcdppctl> <etcdppd>
 """
 
 import os
-import re
 import signal
 import sys
 import time
-import urllib.request
 
 from member import check, check_equal, end, wait_until
-from members import Members
+from members import Members, metric
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
-
-
-def metric(member, series):
-    """The value, or -1 if the member does not have the series."""
-    with urllib.request.urlopen(f"http://127.0.0.1:{member.port}/metrics", timeout=20) as page:
-        found = re.search(rf"^{re.escape(series)} (\S+)$", page.read().decode(), re.M)
-    return float(found[1]) if found else -1
 
 
 def logs(member, *lines):

@@ -16,7 +16,7 @@ import tempfile
 import time
 
 from member import ENV, Member, check, end, wait_until
-from members import Members
+from members import Members, metric
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 WORK = tempfile.mkdtemp(prefix="etcdpp-corruption-")
@@ -105,6 +105,9 @@ def comparison_of_results():
         wait_until("it serves nobody", lambda: members.run(CTL, "--command-timeout=2s", "get", "shape", endpoints=own)[0] != 0)
         others = [endpoint for endpoint in members.endpoints if endpoint not in own]
         wait_until("the others go on", lambda: members.run(CTL, "put", "after", "it", endpoints=others)[0] == 0)
+        sound = next(member for member in members.all.values() if member is not wrong)
+        wait_until("they count the difference", lambda: metric(sound, "etcdpp_state_mismatches_total") > 0)
+        check("they do not blame themselves", metric(sound, "etcdpp_state_diverged") == 0)
 
 
 try:

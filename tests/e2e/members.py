@@ -11,6 +11,13 @@ import urllib.request
 from member import ENV, Member, free_port, wait_until
 
 
+def metric(member, series):
+    """The value, or -1 if the member does not have the series."""
+    with urllib.request.urlopen(f"http://127.0.0.1:{member.port}/metrics", timeout=20) as page:
+        found = re.search(rf"^{re.escape(series)} (\S+)$", page.read().decode(), re.M)
+    return float(found[1]) if found else -1
+
+
 class Members:
     """Use it in a `with`. At the end, the members are killed and their directories removed.
 

@@ -87,6 +87,8 @@ struct MemberMetrics {
   Histogram received_database_sync{exponential_bounds(0.001, 2, 14)};
   /// True from the moment when raft accepts a snapshot of another member until apply has installed it.
   std::atomic<bool> installing_snapshot{false};
+  /// The comparisons of state sums that found a difference between members.
+  Counter state_mismatches;
 
   PromotionCounts promotions;
 

@@ -54,6 +54,8 @@ void MetricsPage::collect_server(Families& families) const {
   families.counter("etcd_server_leader_changes_seen_total", "Leaders seen coming.", number(state.leader_changes.load()));
   families.counter("etcd_server_heartbeat_send_failures_total", "Heartbeats that left more than an interval late.", number(state.late_heartbeats.load()));
   families.gauge("etcd_server_snapshot_apply_in_progress_total", "1 while a snapshot from another member is being installed.", metrics.installing_snapshot);
+  families.gauge("etcdpp_state_diverged", "1 if the data of this member differ from those of a majority.", state.diverged);
+  families.counter("etcdpp_state_mismatches_total", "Comparisons in which the data of the members differed.", number(metrics.state_mismatches.value()));
   metrics.promotions.collect(families);
   families.gauge("etcd_server_proposals_applied_total", "Index of the last entry applied.", number(state.applied.load()));
   families.gauge("etcd_server_proposals_committed_total", "Index of the last entry known to be committed.",

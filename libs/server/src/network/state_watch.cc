@@ -60,6 +60,7 @@ void StateWatch::judge(const std::map<raft::NodeId, StateSums::Told>& others) {
     return;
   }
   const auto finding = comparison_.compare(member_.apply_loop().state_sums().told(), others, member_.facts()->membership.members().size());
+  if (finding.self || finding.unclear || !finding.others.empty()) member_.basics().metrics.state_mismatches.add(1);
   base::Logger& log = member_.basics().logger;
   for (const raft::NodeId id : finding.others)
     log.error("the data of another member differ from those of a majority; replace that member", {{"remote-peer-id", base::hex(id)}});
