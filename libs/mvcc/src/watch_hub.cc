@@ -28,6 +28,8 @@ constexpr std::size_t kSliceRevisions = 256;
 /// The limit for events that one slice sends to watchers that catch up. Only the last response may exceed it. This is
 /// about a millisecond of work.
 constexpr std::size_t kSliceBytes = 2 << 20;
+/// A response with so many events is worth a slice of its own.
+constexpr std::size_t kManyEvents = 10'000;
 /// The largest number of events in one of these revisions.
 std::size_t widest(std::span<const RevisionEvents> revisions) {
   std::size_t most = 0;
@@ -138,7 +140,11 @@ void WatchHub::cancel(Stream& stream, WatchId id) {
 void WatchHub::remove(Watcher& watcher) {
   switch (watcher.place) {
     case Watcher::Place::kNone: break;
-    case Watcher::Place::kSynced: synced_.erase(watcher.range(), &watcher); break;
+    case Watcher::Place::kSynced:
+      synced_.erase(watcher.range(), &watcher);
+      --watcher.stream->synced;
+      watcher.stream->ahead.erase({watcher.settles_at(), watcher.id});
+      break;
     case Watcher::Place::kLagging: lagging_->erase(watcher); break;
     case Watcher::Place::kDistant: distant_->erase(watcher); break;
     case Watcher::Place::kParked: watcher.stream->parked.erase(watcher); break;
@@ -169,6 +175,8 @@ void WatchHub::join_or_lag(Watcher& watcher) {
   if (watcher.next > cursor_) {
     watcher.place = Watcher::Place::kSynced;
     synced_.insert(watcher.range(), &watcher);
+    ++watcher.stream->synced;
+    if (watcher.settles_at() > cursor_) watcher.stream->ahead.emplace(watcher.settles_at(), watcher.id);
   } else if (watcher.stream->sink.has_room()) {
     watcher.place = Watcher::Place::kLagging;
     lagging_->push_back(watcher);
@@ -183,6 +191,10 @@ void WatchHub::lag_all_synced() {
   all.reserve(synced_.size());
   synced_.for_each([&](void* entry) { all.push_back(static_cast<Watcher*>(entry)); });
   synced_.clear();
+  for (const auto& [stream, owned] : streams_) {
+    stream->synced = 0;
+    stream->ahead.clear();
+  }
   const std::int64_t passed = cursor_;
   cursor_ = batch_.head;
   for (Watcher* watcher : all) {
@@ -228,7 +240,9 @@ bool WatchHub::advance() {
     end_pass();
     return false;
   }
-  for (std::span<const RevisionEvents> rest = batch_.revisions; !rest.empty();) rest = rest.subspan(deliver_to_synced(rest));
+  std::span<const RevisionEvents> rest = batch_.revisions;
+  while (!rest.empty() && !passed_over_enough()) rest = rest.subspan(deliver_to_synced(rest));
+  if (!rest.empty()) lag_all_synced();
   end_pass();
   return cursor_ < batch_.head;
 }
@@ -237,14 +251,16 @@ std::size_t WatchHub::deliver_to_synced(std::span<const RevisionEvents> revision
   const std::size_t matched = match(synced_, revisions, false);
   cursor_ = revisions[matched - 1].revision();
   group_by_watcher();
+  const std::uint64_t sent_before = events_sent_;
   for (const Touched& touched : touched_) {
     Watcher& watcher = *touched.watcher;
     const std::size_t room = watcher.stream->sink.room();
-    // Events that the stream cannot take now are sent when the watcher catches up.
-    if (room >= touched.bytes || (room != 0 && touched.revisions == 1)) {
+    const bool has_time = touched.count < kManyEvents || events_sent_ - sent_before < options_.matches_per_pass;
+    // Events for which there is no room or no time now are sent when the watcher catches up.
+    if (has_time && (room >= touched.bytes || (room != 0 && touched.revisions == 1))) {
       deliver(touched, revisions, touched.last);
     } else {
-      synced_.erase(watcher.range(), &watcher);
+      remove(watcher);
       watcher.next = revisions[by_watcher_[touched.first].revision].revision();
       join_or_lag(watcher);
     }
@@ -378,7 +394,7 @@ void WatchHub::feed(std::vector<Watcher*>& group, std::span<const RevisionEvents
         if (touched.cut != 0) given_to = touched.cut - 1;
       }
       watcher->next = std::max(watcher->next, given_to + 1);
-      if (watcher->next <= covered_to && given < kSliceBytes && watcher->stream->sink.has_room()) full.push_back(watcher);
+      if (watcher->next <= covered_to && given < kSliceBytes && !passed_over_enough() && watcher->stream->sink.has_room()) full.push_back(watcher);
       else join_or_lag(*watcher);
     }
     group = std::move(full);
@@ -395,12 +411,16 @@ std::size_t WatchHub::match(const WatcherSet& set, std::span<const RevisionEvent
   std::size_t previous_bytes = 0;
   for (std::uint32_t r = 0; r < revisions.size(); ++r) {
     if (matches_.size() >= options_.matches_per_pass || previous_bytes > options_.bytes_per_response) return r;
+    if (r > 0 && passed_over_enough()) return r;
     const std::int64_t revision = revisions[r].revision();
     for (std::uint32_t e = 0; e < revisions[r].size(); ++e) {
       const Event event = revisions[r][e];
       set.match(event.key, [&](void* entry) {
         Watcher& watcher = *static_cast<Watcher*>(entry);
-        if (revision < watcher.next || watcher.filtered(event)) return;
+        if (revision < watcher.next || watcher.filtered(event)) {
+          ++passed_over_;
+          return;
+        }
         if (watcher.pass != pass_) {
           watcher.pass = pass_;
           watcher.slot = static_cast<std::uint32_t>(touched_.size());
@@ -470,6 +490,7 @@ const base::SharedBytes& WatchHub::previous_value(const RevisionEvents& revision
 }
 
 void WatchHub::end_pass() {
+  passed_over_ = 0;
   batch_.revisions.clear();
   previous_.clear();
   if (matches_.capacity() <= 2 * options_.matches_per_pass) return;
@@ -480,7 +501,7 @@ void WatchHub::end_pass() {
 // --- Progress.
 
 bool WatchHub::settled(const Watcher& watcher) const {
-  return watcher.place == Watcher::Place::kSynced && watcher.next <= cursor_ + 1 && watcher.start_revision <= cursor_;
+  return watcher.place == Watcher::Place::kSynced && watcher.settles_at() <= cursor_;
 }
 
 void WatchHub::send_progress(Stream& stream, WatchId id) { stream.sink.send({.watch_id = id, .revision = cursor_}); }
@@ -490,8 +511,8 @@ void WatchHub::request_progress(Stream& stream) {
   // revision.
   while (advance()) {
   }
-  const auto ready = [&](const auto& item) { return settled(item.second); };
-  if (stream.watchers.empty() || !std::all_of(stream.watchers.begin(), stream.watchers.end(), ready)) return;
+  if (stream.watchers.empty() || stream.synced != stream.watchers.size()) return;
+  if (!stream.ahead.empty() && stream.ahead.rbegin()->first > cursor_) return;
   send_progress(stream, kNoWatchId);
 }
 

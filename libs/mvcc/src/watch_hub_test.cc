@@ -337,6 +337,25 @@ TEST_CASE("watch hub: previous values count towards the size of a response") {
   }
 }
 
+TEST_CASE("watch hub: events that a filter drops count towards the work of a step") {
+  WatchHubOptions options;
+  options.matches_per_revision = 100;
+  Hub h(options);
+  FakeSink sink;
+  auto& stream = h.hub.open(sink, h.now);
+  for (int i = 0; i < 10; ++i) h.hub.create(stream, {.range = KeyRange::single("k"), .no_put = true});
+  sink.take();
+  for (int i = 0; i < 100; ++i) h.store.put("k", "v");
+  h.store.apply({{"k", std::nullopt}});
+  h.store.publish();
+  int steps = 1;
+  while (h.hub.step(h.now)) ++steps;
+  CHECK(steps >= 9);
+  const auto seen = sink.take();
+  CHECK(seen.size() == 10);
+  for (const auto& response : seen) CHECK(revisions(response) == Revisions{102});
+}
+
 TEST_CASE("watch hub: progress on request only when all watchers are where the store is") {
   Hub h;
   FakeSink sink;

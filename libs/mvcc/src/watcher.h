@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -40,6 +41,8 @@ struct WatchHub::Watcher {
     }
     return KeyRange::from(begin);
   }
+  /// A synced watcher holds back the progress notifications of its stream until the hub's cursor has reached this revision.
+  std::int64_t settles_at() const { return std::max(next - 1, start_revision); }
   bool filtered(const Event& event) const { return event.tombstone ? no_delete : no_put; }
 };
 
@@ -80,6 +83,10 @@ class WatchHub::Stream {
   WatchId next_id = 0;
   /// Lagging watchers that wait until the stream has room.
   WatcherList parked;
+  /// The number of synced watchers, and settles_at() of those that joined them ahead of the cursor. With these two, a
+  /// request for progress does not have to visit every watcher.
+  std::size_t synced = 0;
+  std::set<std::pair<std::int64_t, WatchId>> ahead;
   base::Duration progress_interval{};
   base::Instant progress_at;
 };

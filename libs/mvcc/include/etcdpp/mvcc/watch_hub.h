@@ -205,6 +205,8 @@ class WatchHub {
 
   /// Returns the number of revisions that it has compared, which is at least 1 if there are any.
   std::size_t match(const WatcherSet& set, std::span<const RevisionEvents> revisions, bool cut);
+  /// Unwanted events fill no stream, so only this limit ends the work on them.
+  bool passed_over_enough() const { return passed_over_ >= options_.matches_per_revision; }
   void group_by_watcher();
   void deliver(const Touched& touched, std::span<const RevisionEvents> revisions, std::int64_t header);
   const base::SharedBytes& previous_value(const RevisionEvents& revision, std::size_t event);
@@ -240,6 +242,7 @@ class WatchHub {
   // Working memory, which is reused.
   EventLog::Batch batch_;
   std::uint32_t pass_ = 0;
+  std::size_t passed_over_ = 0;  ///< since end_pass(): events in the range of a watcher that did not want them
   std::vector<Touched> touched_;
   std::vector<Match> matches_;
   std::vector<Match> by_watcher_;
