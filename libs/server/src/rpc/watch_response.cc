@@ -86,6 +86,26 @@ void append_event(const mvcc::WatchEvent& event, MessageBuilder& out) {
   append_bytes(event.prev_kv, event.prev_kv_owner, out);
 }
 
+/// The contents of an event decide whether a block ends after it. So watchers whose ranges only overlap still have most
+/// blocks in common ("content-defined chunking").
+void append_blocks(std::span<const mvcc::WatchEvent> events, BlockPool& pool, MessageBuilder& out) {
+  constexpr std::size_t kMeanBlockBytes = 16 << 10;
+  MessageBuilder next;
+  for (const mvcc::WatchEvent& event : events) {
+    // An event without its owners is always copied.
+    append_event({event.encoded, event.prev_kv}, next);
+    if (&event != &events.back() && std::hash<base::BytesView>()(event.encoded) % kMeanBlockBytes >= event_size(event)) continue;
+    const base::SharedBytes& block = pool.block(next.text());
+    out.share(block, block.view());
+    next.text().clear();
+  }
+}
+
+void append_events(std::span<const mvcc::WatchEvent> events, BlockPool* pool, MessageBuilder& out) {
+  if (pool) return append_blocks(events, *pool, out);
+  for (const mvcc::WatchEvent& event : events) append_event(event, out);
+}
+
 /// The largest number of bytes of the event that are copied.
 std::size_t copied_size(const mvcc::WatchEvent& event) {
   constexpr std::size_t kMostFraming = 16;
@@ -106,18 +126,19 @@ std::size_t WatchMessage::size() const {
   return size;
 }
 
-WatchMessage encode_watch_response(const mvcc::WatchDelivery& delivery, std::string_view header) {
+WatchMessage encode_watch_response(const mvcc::WatchDelivery& delivery, std::string_view header, BlockPool* pool) {
   std::size_t total = header.size() + kHeadBytes + delivery.cancel_reason.size();
-  for (const mvcc::WatchEvent& event : delivery.events) total += copied_size(event);
+  if (!pool)
+    for (const mvcc::WatchEvent& event : delivery.events) total += copied_size(event);
   MessageBuilder out;
   out.text().reserve(total);
   append_head(delivery, header, out.text());
-  for (const mvcc::WatchEvent& event : delivery.events) append_event(event, out);
+  append_events(delivery.events, pool, out);
   return out.take();
 }
 
 void encode_watch_fragments(const mvcc::WatchDelivery& delivery, std::string_view header, std::size_t fragment_limit,
-                            const std::function<void(WatchMessage)>& send) {
+                            const std::function<void(WatchMessage)>& send, BlockPool* pool) {
   std::string head;
   append_head(delivery, header, head);
   std::vector<std::size_t> sizes;
@@ -127,7 +148,8 @@ void encode_watch_fragments(const mvcc::WatchDelivery& delivery, std::string_vie
     MessageBuilder out;
     out.text() += head;
     if (end != delivery.events.size()) out.text().append({kFragment, '\x01'});
-    for (; begin < end; ++begin) append_event(delivery.events[begin], out);
+    append_events(delivery.events.subspan(begin, end - begin), pool, out);
+    begin = end;
     send(out.take());
   }
 }

@@ -1,5 +1,7 @@
 #include "watch_response.h"
 
+#include <set>
+
 #include <doctest/doctest.h>
 
 #include <etcdserverpb/rpc.pb.h>
@@ -67,6 +69,34 @@ TEST_CASE("watch response: large events are shared, small ones copied, and the m
   });
   CHECK(seen == 4);
   CHECK(pieces == 3);
+}
+
+TEST_CASE("watch response: responses for overlapping ranges share their blocks until they are sent") {
+  const base::SharedBytes previous = value_of(500);
+  std::vector<base::SharedBytes> events;
+  std::vector<mvcc::WatchEvent> all;
+  for (int i = 0; i < 10'000; ++i) all.push_back({events.emplace_back(event_of(std::to_string(i), 10)).view(), previous.view()});
+  BlockPool pool;
+  std::vector<WatchMessage> unsent;
+  std::set<const char*> blocks;
+  std::size_t memory = 0;
+  for (std::size_t first = 0; first < 10; ++first) {
+    const mvcc::WatchDelivery delivery{.watch_id = static_cast<mvcc::WatchId>(first), .events = std::span(all).subspan(first)};
+    unsent.push_back(encode_watch_response(delivery, {}, &pool));
+    CHECK((whole(unsent.back()) == whole(encode_watch_response(delivery, {}))));
+    memory += unsent.back().head.capacity();
+    for (const net::SharedPiece& piece : unsent.back().tail) memory += blocks.insert(piece.view().data()).second ? piece.size() : 0;
+    pool.sweep();
+  }
+  CHECK(memory < unsent.front().size() * 3 / 2);
+
+  std::string plain, pooled;
+  encode_watch_fragments({.events = all}, {}, 1 << 20, [&](const WatchMessage& fragment) { plain += whole(fragment); });
+  encode_watch_fragments({.events = all}, {}, 1 << 20, [&](const WatchMessage& fragment) { pooled += whole(fragment); }, &pool);
+  CHECK((pooled == plain));
+  unsent.clear();
+  pool.sweep();
+  CHECK(pool.empty());
 }
 
 }  // namespace etcdpp::server

@@ -16,9 +16,11 @@ constexpr std::size_t kLeastShare = 16 << 10;
 constexpr std::size_t kLargestShare = 2 << 20;
 /// Below this number of unsent bytes, the watchers of a stream continue. It is lower than every share.
 constexpr std::size_t kRoomAgainBytes = 8 << 10;
+/// While the pool has blocks, it is swept at this interval.
+constexpr base::Duration kSweepInterval = std::chrono::milliseconds(100);
 }  // namespace
 
-/// The watch streams of an I/O thread: their hub, their shared room, and the timer for progress notifications.
+/// The watch streams of an I/O thread: their hub, their shared room, their pool of blocks, and a timer.
 class WatchService::ThreadStreams final : private net::Timer {
  public:
   ThreadStreams(const Basics& basics, const Storage& storage, HistoryLoop& history, net::IoThread& thread,
@@ -38,18 +40,27 @@ class WatchService::ThreadStreams final : private net::Timer {
 
   /// Calls the hub when the next progress notification is due.
   void await_progress() {
-    const auto due = hub().next_progress();
-    if (due && (!armed() || *due < Timer::due())) thread_.arm(*this, *due);
+    if (const auto due = hub().next_progress()) wake_by(*due);
+  }
+  BlockPool& pool() {
+    wake_by(thread_.now() + kSweepInterval);
+    return pool_;
   }
 
  private:
+  void wake_by(base::Instant time) {
+    if (!armed() || time < due()) thread_.arm(*this, time);
+  }
   void on_timer() override {
+    pool_.sweep();
+    if (!pool_.empty()) wake_by(thread_.now() + kSweepInterval);
     host_.step();
     await_progress();
   }
 
   net::IoThread& thread_;
   HubHost host_;
+  BlockPool pool_;
   std::size_t unsent_ = 0;  // of all streams, as of their last responses; without long responses
 };
 
@@ -112,9 +123,21 @@ class WatchStream final : public net::GrpcStream, private mvcc::WatchSink {
     return pending < share ? share - pending : 0;
   }
   void send(const mvcc::WatchDelivery& delivery) override {
-    if (!delivery.fragment || delivery.events.size() < 2) return send(encode_watch_response(delivery, header(delivery.revision)));
+    BlockPool* const pool = is_oversized(delivery) ? &thread_.pool() : nullptr;
+    if (!delivery.fragment || delivery.events.size() < 2) return send(encode_watch_response(delivery, header(delivery.revision), pool));
     const std::size_t limit = effective_max_request_bytes(service_.basics_.config.max_request_bytes) + 512 * 1024;
-    encode_watch_fragments(delivery, header(delivery.revision), limit, [this](WatchMessage response) { send(std::move(response)); });
+    encode_watch_fragments(delivery, header(delivery.revision), limit, [this](WatchMessage response) { send(std::move(response)); }, pool);
+  }
+  /// Whether a revision with many events makes this response far larger than the room of the stream.
+  bool is_oversized(const mvcc::WatchDelivery& delivery) const {
+    std::size_t bytes = 0, largest = 0;
+    for (const mvcc::WatchEvent& event : delivery.events) {
+      const std::size_t size = event.encoded.size() + event.prev_kv.size();
+      bytes += size;
+      largest = std::max(largest, size);
+    }
+    // A single large event is shared without the pool.
+    return bytes - largest > 4 * kLeastShare && bytes - largest > 2 * room();
   }
   void send(WatchMessage response) {
     const std::size_t bytes = response.size();

@@ -73,6 +73,8 @@ class SharedBytes {
   const char* data() const { return block_ ? reinterpret_cast<const char*>(block_ + 1) : nullptr; }
   BytesView view() const { return {data(), size()}; }
   char* mutable_data() { return reinterpret_cast<char*>(block_ + 1); }
+  /// Whether no other object shares these bytes.
+  bool unique() const { return !block_ || block_->owners.load(std::memory_order_acquire) == 1; }
 
   friend bool operator==(const SharedBytes& a, const SharedBytes& b) { return a.view() == b.view(); }
 
