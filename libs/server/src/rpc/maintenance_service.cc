@@ -18,19 +18,50 @@ namespace {
 
 /// Computes Maintenance.Hash: the names and rows of all buckets in order, without the parts that differ between members
 /// that agree.
-base::Result<std::uint32_t> hash_of_all_buckets(const backend::ReadTransaction& transaction) {
-  std::uint32_t crc = 0;
-  for (const backend::Bucket bucket : backend::kBuckets) {
-    crc = base::crc32c(crc, backend::bucket_name(bucket));
-    ETCDPP_TRY(transaction.scan_bucket(bucket, [&](base::BytesView key, base::BytesView value) -> base::Result<> {
+class DatabaseHash {
+ public:
+  DatabaseHash(std::shared_ptr<const backend::Database> database, backend::ReadTransaction transaction)
+      : database_(std::move(database)), transaction_(std::move(transaction)) {}
+
+  /// Hashes a small bucket, or a slice of the bucket `key`. Returns true when the hash is complete.
+  base::Result<bool> step() {
+    const backend::Bucket bucket = backend::kBuckets[buckets_done_];
+    if (next_row_.empty()) crc_ = base::crc32c(crc_, backend::bucket_name(bucket));
+    ETCDPP_TRY(bucket == backend::Bucket::kKey ? add_rows() : add_small(bucket));
+    return next_row_.empty() && ++buckets_done_ == std::size(backend::kBuckets);
+  }
+  std::uint32_t result() const { return crc_; }
+
+ private:
+  static constexpr std::size_t kSliceBytes = 256 << 10;
+
+  void add(base::BytesView key, base::BytesView value) { crc_ = base::crc32c(base::crc32c(crc_, key), value); }
+  base::Result<> add_rows() {
+    backend::RowCursor row(transaction_);
+    auto found = row.seek(next_row_);
+    for (std::size_t bytes = 0; found && *found && bytes < kSliceBytes; found = row.next()) {
+      add(row.key(), row.value());
+      bytes += row.key().size() + row.value().size();
+    }
+    ETCDPP_TRY(found);
+    next_row_ = *found ? row.key() : base::BytesView();
+    return {};
+  }
+  base::Result<> add_small(backend::Bucket bucket) {
+    return transaction_.scan_bucket(bucket, [&](base::BytesView key, base::BytesView value) -> base::Result<> {
       namespace meta_key = backend::meta_key;
       if (bucket == backend::Bucket::kMeta && (key == meta_key::kTerm || key == meta_key::kConsistentIndex || key == meta_key::kStorageVersion)) return {};
-      crc = base::crc32c(base::crc32c(crc, key), value);
+      add(key, value);
       return {};
-    }));
+    });
   }
-  return crc;
-}
+
+  const std::shared_ptr<const backend::Database> database_;
+  const backend::ReadTransaction transaction_;
+  std::size_t buckets_done_ = 0;
+  base::Bytes next_row_;  // empty between two buckets
+  std::uint32_t crc_ = 0;
+};
 
 }  // namespace
 
@@ -133,21 +164,22 @@ void MaintenanceService::begin_defragment(backend::DefragmentDone done) {
 }
 
 void MaintenanceService::hash(net::CallRef call, std::string_view) {
+  hash_calls_.push(std::move(call), [this](net::CallRef next) { begin_hash(std::move(next)); });
+}
+
+void MaintenanceService::begin_hash(net::CallRef call) {
   // This commits first, because the hash covers the database, which should then have everything.
   storage_.commit([this, call = std::make_shared<net::CallRef>(std::move(call))](base::Result<std::shared_ptr<const backend::Database>> database) {
     if (!database) return answer_hash(call, database.error());
-    struct Snapshot {
-      std::shared_ptr<const backend::Database> database;
-      backend::ReadTransaction transaction;
-    };
     auto begun = (*database)->begin_read();
     if (!begun) return answer_hash(call, begun.error());
-    const auto snapshot = std::make_shared<Snapshot>(*std::move(database), *std::move(begun));
-    const bool accepted = readers_.run([this, call, snapshot] {
-      const base::Instant begin = basics_.clock.now();
-      auto crc = hash_of_all_buckets(snapshot->transaction);
+    const auto hash = std::make_shared<DatabaseHash>(*std::move(database), *std::move(begun));
+    const bool accepted = readers_.run_in_slices([this, call, hash, begin = basics_.clock.now()] {
+      const auto over = hash->step();
+      if (over && !*over) return true;
       basics_.metrics.hash.observe(basics_.clock.now() - begin);
-      answer_hash(call, std::move(crc));
+      answer_hash(call, over ? base::Result<std::uint32_t>(hash->result()) : over.error());
+      return false;
     });
     if (!accepted) answer_hash(call, base::Error(Errc::kTooManyRequests));
   });
@@ -156,6 +188,7 @@ void MaintenanceService::hash(net::CallRef call, std::string_view) {
 void MaintenanceService::answer_hash(const std::shared_ptr<net::CallRef>& call, base::Result<std::uint32_t> crc) {
   net::Executor& home = (*call)->executor();
   home.post([this, call, crc = std::move(crc)] {
+    hash_calls_.next();
     if (!crc) {
       if (is_fatal(crc.error())) basics_.failure.report("database cannot be read", crc.error());
       return refuse(**call, crc.error());
@@ -170,8 +203,13 @@ void MaintenanceService::answer_hash(const std::shared_ptr<net::CallRef>& call, 
 void MaintenanceService::hash_kv(net::CallRef call, std::string_view message) {
   etcdserverpb::HashKVRequest request;
   if (!parse_request(request, message, *call)) return;
+  hash_kv_calls_.push(std::move(call), [this, revision = request.revision()](net::CallRef next) { begin_hash_kv(std::move(next), revision); });
+}
+
+void MaintenanceService::begin_hash_kv(net::CallRef call, std::int64_t revision) {
   net::Executor& home = call->executor();
-  hasher_.hash(request.revision(), home, [this, call = std::move(call)](const base::Result<KeyHasher::Hash>& hash) {
+  hasher_.hash(revision, home, [this, call = std::move(call)](const base::Result<KeyHasher::Hash>& hash) {
+    hash_kv_calls_.next();
     if (!hash) return refuse(*call, hash.error());
     etcdserverpb::HashKVResponse response;
     *response.mutable_header() = header(hash->current_revision);

@@ -4,6 +4,7 @@
 
 #include "../key_hasher.h"
 #include "../reader_pool.h"
+#include "call_queue.h"
 #include "health_service.h"
 #include "service.h"
 #include "snapshot_sender.h"
@@ -32,8 +33,10 @@ class MaintenanceService : public Service {
   void snapshot(net::CallRef call, std::string_view message);
   void defragment(net::CallRef call, std::string_view message);
   void hash(net::CallRef call, std::string_view message);
+  void begin_hash(net::CallRef call);
   void answer_hash(const std::shared_ptr<net::CallRef>& call, base::Result<std::uint32_t> crc);
   void hash_kv(net::CallRef call, std::string_view message);
+  void begin_hash_kv(net::CallRef call, std::int64_t revision);
   void move_leader(net::CallRef call, std::string_view message);
   void downgrade(net::CallRef call, std::string_view message);
 
@@ -42,6 +45,8 @@ class MaintenanceService : public Service {
   const KeyHasher& hasher_;
   HealthService& health_;
   SnapshotSender snapshots_;
+  // Hash waits for a commit, which must not hold up HashKV.
+  CallQueue hash_calls_, hash_kv_calls_;
   std::atomic<int> defragmenting_{0};
 };
 
