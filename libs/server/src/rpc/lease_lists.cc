@@ -29,10 +29,19 @@ class LeaseLists::Keys final : public List {
   Keys(const etcdserverpb::LeaseTimeToLiveResponse& response, std::size_t count)
       : id_(response.id()), left_(count), head_(response.SerializeAsString()) {}
 
+  /// A few long keys make a long list, too.
+  bool exceeds_slice(SharedLessor& lessor) && { return gather(lessor) || bytes_ > kSliceBytes; }
+
  private:
   bool gather(SharedLessor& lessor) override {
     keys_.reserve(keys_.size() + left_);
-    return lessor->next_keys(id_, left_, kSlice, keys_);
+    const std::size_t most_keys = keys_.size() + kSlice, most_bytes = bytes_ + kSliceBytes;
+    while (left_ > 0 && keys_.size() < most_keys && bytes_ < most_bytes) {
+      const std::size_t known = keys_.size();
+      lessor->next_keys(id_, left_, 1, keys_);
+      if (keys_.size() > known) bytes_ += keys_.back().size();
+    }
+    return left_ > 0;
   }
   std::string encode() override {
     std::sort(keys_.begin(), keys_.end());
@@ -53,6 +62,7 @@ class LeaseLists::Keys final : public List {
   std::size_t left_;
   std::string head_;
   std::vector<base::Bytes> keys_;
+  std::size_t bytes_ = 0;  // of keys_
 };
 
 class LeaseLists::Leases final : public List {
@@ -105,7 +115,7 @@ class LeaseLists::Producer final : public net::MessageProducer, private net::Tim
     const std::size_t newly_taken = taken_ - std::exchange(taken_at_last_look_, taken_);
     if (budget_.wanted() && newly_taken * kMostIntervals < answer_.size() - taken_) {
       dropped_ = true;
-      answer_ = std::string();
+      std::string().swap(answer_);  // an assignment would keep the memory
       memory_ = MemoryBudget::Share();
       return;
     }
@@ -122,17 +132,18 @@ class LeaseLists::Producer final : public net::MessageProducer, private net::Tim
 
 void LeaseLists::answer_with_keys(net::CallRef call, const etcdserverpb::LeaseTimeToLiveResponse& response) {
   const std::size_t count = lessors_.lessor()->count_keys(response.id());
-  answer(std::move(call), std::make_unique<Keys>(response, count), count);
+  const bool is_long = count > kSlice || Keys(response, count).exceeds_slice(lessors_.lessor());
+  answer(std::move(call), std::make_unique<Keys>(response, count), is_long);
 }
 
 void LeaseLists::answer_with_leases(net::CallRef call, const etcdserverpb::LeaseLeasesResponse& response) {
   // The lessor is locked until the end of the expression that asks it, and answer() asks it again.
   const std::size_t count = lessors_.lessor()->size();
-  answer(std::move(call), std::make_unique<Leases>(response), count);
+  answer(std::move(call), std::make_unique<Leases>(response), count > kSlice);
 }
 
-void LeaseLists::answer(net::CallRef call, std::unique_ptr<List> list, std::size_t length) {
-  if (length > kSlice) {
+void LeaseLists::answer(net::CallRef call, std::unique_ptr<List> list, bool is_long) {
+  if (is_long) {
     waiting_.push_back(std::make_shared<Job>(std::move(call), std::move(list), std::string()));
     if (!busy_) start_next();
     return;

@@ -38,6 +38,7 @@ class LeaseLists {
  private:
   /// What a task gathers at a time: about a tenth of a millisecond.
   static constexpr std::size_t kSlice = 500;
+  static constexpr std::size_t kSliceBytes = 64 << 10;
 
   class List;
   class Keys;
@@ -49,7 +50,7 @@ class LeaseLists {
     std::string answer;
   };
 
-  void answer(net::CallRef call, std::unique_ptr<List> list, std::size_t length);
+  void answer(net::CallRef call, std::unique_ptr<List> list, bool is_long);
   void start_next();
   void gather(std::shared_ptr<Job> job);
   void encode(std::shared_ptr<Job> job);
