@@ -87,6 +87,8 @@ with LocalCluster(options.cluster) as cluster:
     for reader in readers:
         reader.longest = 0
 
+    # This change waits for its commit until the deletion is over. The leader must not conclude that its disk hangs.
+    client.call("/v3/kv/put", {"key": text("before"), "value": text("v")})
     begin = time.monotonic()
     try:
         client.call("/v3/kv/deleterange", MANY)
