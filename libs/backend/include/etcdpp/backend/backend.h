@@ -40,14 +40,14 @@ inline constexpr const char* kDatabaseFile = "data.lmdb";
 struct Options {
   /// etcd's --data-dir. The database is member/etcdpp/data.lmdb below it. Missing directories are created.
   std::string data_dir;
-  /// The name of the file. That of a received snapshot differs until it replaces the member's database
-  /// (received_database.h). Such a file must exist.
+  /// The name of the database file. A received snapshot has another name until it replaces the member's database
+  /// (received_database.h). open() does not create a file with another name, so that file must exist.
   std::string file = kDatabaseFile;
-  /// An open database of the same directory, which keeps other processes away from it. Without it, this one does so
-  /// itself. It is used only while this one is opened or created.
+  /// An open backend in the same directory, whose lock on the directory the new database shares. If this is null, the
+  /// new database takes the lock itself. The pointer is used only while the new database is opened or created.
   const Backend* beside = nullptr;
-  /// Directories, locks and names of files go through this. LMDB opens its file by its path, so below member/etcdpp,
-  /// this must show the files of the operating system.
+  /// The backend uses `env` for directories, locks and file names. LMDB opens its file directly, so below
+  /// member/etcdpp, `env` must use the real file system.
   base::Env* env = nullptr;
   const base::Clock* clock = nullptr;
   base::Logger* logger = nullptr;
@@ -60,14 +60,14 @@ struct Options {
   std::size_t batch_limit = 10'000;
   std::size_t batch_bytes = 4u << 20;
 
-  /// The limits of a slice of deletions: the number of rows and the time. If a slice has a transaction of its own,
-  /// there is a pause after it (--compaction-batch-limit, --compaction-sleep-interval).
+  /// The limits of a slice of deletions, in rows and in time, and the pause before the next slice. Buffers are still
+  /// committed during the pause (--compaction-batch-limit, --compaction-sleep-interval).
   std::size_t deletion_rows = 1'000;
   base::Duration deletion_time = std::chrono::milliseconds(2);
   base::Duration deletion_pause = std::chrono::milliseconds(10);
 
   /// If a compaction leaves more free space than live rows in the file, and at least this many bytes free, the backend
-  /// starts a defragmentation by itself. Such a copy writes less than was written since the last one.
+  /// starts a defragmentation by itself. It then copies fewer bytes than were written since the previous defragmentation.
   std::uint64_t shrink_at = 32u << 20;
 
   /// The size of the mapped address space. It limits the size of the file. If it cannot be mapped, half of it is tried.
@@ -103,10 +103,10 @@ struct Sizes {
 /// rows through a BufferSet. This class starts no thread; the owner runs commit_loop().
 ///
 /// Threads: buffer(), freeze…, buffers() and request_commit() belong to apply. sizes() and database() can be called
-/// from any thread. See commit_loop() for its own rules. Durability: changes are durable when a Commit with their index
-/// has been reported. Until then, they are in the log. If the backend is destroyed, its buffers are lost, as in a
-/// crash. Order: only one process may use a directory, and only one backend a file. Views of a previous one in this
-/// process must be gone.
+/// from any thread. CommitLoop has its own rules. Durability: changes are durable when a Commit with their index has
+/// been reported. Until then, they are in the log. If the backend is destroyed, its buffers are lost, as in a crash.
+/// Order: only one process may use a directory, and only one backend may use a file. Before a process opens a file
+/// again, it must release all Views of the previous backend.
 ///
 ///     auto backend = Backend::open(options, restore);  // errors are single lines, see Errc
 ///     backend->buffer().append_row(revision, value);   // apply, within an entry
@@ -134,8 +134,8 @@ class Backend {
   /// The active buffer. The reference is valid until the next freeze.
   WriteBuffer& buffer() { return *active_; }
 
-  /// Call this between entries. It freezes the active buffer if its time, records or bytes have reached their limit, or
-  /// if a commit was requested, and if there is a free place for it. Returns whether it did.
+  /// Call this between entries. It freezes the active buffer if the buffer has reached its limit of time, records or bytes,
+  /// or if a commit was requested, unless two frozen buffers are already waiting. Returns whether it froze the buffer.
   bool freeze_if_due(base::Instant now);
   /// Call this between entries. It freezes the active buffer at once. Returns false if the buffer is empty, or if two
   /// frozen ones are waiting.
@@ -161,11 +161,11 @@ class Backend {
   /// member continues to serve, and compaction continues. The commit loop does the work in slices between commits
   /// (CopyPace).
   ///
-  /// Any thread may call this. If a defragmentation is running already, `done` is called at its end. Requests do not
-  /// wait for it. After a crash at any step, either the old or the new file is there, and it is complete.
-  /// CommitLoop::Listener::on_generation is called first about the new file, so that apply can publish a View of it.
-  /// The blocks of the old file are released with its last reader. If the backend is destroyed, the callbacks are
-  /// dropped. After a compaction that leaves much free space, a defragmentation begins automatically
+  /// Any thread may call this. If a defragmentation is running already, `done` is called at its end. Client requests do
+  /// not wait for a defragmentation. After a crash at any step, either the old or the new file is there, and it is
+  /// complete. CommitLoop::Listener::on_generation is called before `done`, so that apply can publish a View of the new
+  /// file. The blocks of the old file are freed after its last reader has finished. If the backend is destroyed, the
+  /// callbacks are dropped. After a compaction that leaves much free space, a defragmentation begins automatically
   /// (Options::shrink_at).
   void defragment(DefragmentDone done);
   /// Ends the running defragmentation, if there is one, before the file is replaced. The result is kCancelled. Threads:
@@ -182,13 +182,13 @@ class Backend {
   /// The current generation. Keep the pointer as long as you use it, because the next generation may replace it.
   std::shared_ptr<const Database> database() const;
 
-  /// Makes this database, which comes from a received snapshot, the member's own in place of `old`: it renames the file
-  /// and syncs the directory. From now on, a start finds this one. Its commit loop frees the blocks of the old file when
-  /// `old` and the last reader are gone.
+  /// Replaces the member's database `old` by this one, which comes from a received snapshot: it renames the file and
+  /// syncs the directory. From now on, a restart opens this database. Its commit loop frees the blocks of the old file
+  /// when `old` and the last reader are gone.
   ///
-  /// The commit loop of `old` must have ended, and that of this one must not have begun; then any thread may call this.
-  /// `old` is given up: apply may still change it, but nothing is committed any more, and everyone who waits for it, now
-  /// or later, gets kReplaced. An error means that the durable state is unknown: stop the member.
+  /// The commit loop of `old` must have ended, and that of this backend must not have begun; then any thread may call
+  /// this. Apply may still write to `old`, but `old` commits nothing any more. Its pending and future requests for a
+  /// commit or a defragmentation fail with kReplaced. If replace() fails, the durable state is unknown: stop the member.
   base::Result<> replace(Backend& old);
 
   CommitLoop& commit_loop() { return commit_loop_; }

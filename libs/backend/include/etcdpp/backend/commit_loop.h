@@ -71,8 +71,8 @@ class CommitLoop {
   /// Commits at most one buffer together with one slice of deletions, and copies one slice of a defragmentation.
   /// Returns true if there was anything to do.
   base::Result<bool> step();
-  /// The next time at which step() has something to do without a call of wake(): a commit that is tried again, or a
-  /// slice of deletions.
+  /// The next time at which step() has something to do without a call of wake(): to retry a commit, to do a slice of
+  /// deletions or of a defragmentation, or to free the blocks of a replaced file.
   std::optional<base::Instant> next_due() const;
   /// Whether the loop is busy with a buffer of many rows, and advances. Such a commit may be late although the disk is well.
   /// Threads: any.
@@ -103,7 +103,7 @@ class CommitLoop {
   DeletionSource* deletions_ = nullptr;
   CopyPace pace_;
 
-  // The loop's own.
+  // Only the thread of the loop uses these.
   std::optional<base::Instant> retry_at_;
   std::optional<base::Instant> deletions_at_;
   bool out_of_space_ = false;

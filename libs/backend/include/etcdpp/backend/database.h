@@ -23,8 +23,8 @@ struct Reader;
 /// Receives the rows of a scan. An error ends the scan, and is its result.
 using RowVisitor = std::function<base::Result<>(base::BytesView key, base::BytesView value)>;
 
-/// One open database file. A defragmentation replaces the file by a new one, the next *generation*; readers of the old
-/// one keep it alive.
+/// One open database file. A defragmentation replaces the file by a new one, the next *generation*. The old file stays
+/// open as long as it has readers.
 ///
 /// A View holds the generation on which it was made (BufferSet), so an old file exists until its last reader has
 /// finished.
@@ -66,8 +66,8 @@ struct RowLookup {
 /// A consistent view of the committed rows of all buckets.
 ///
 /// Threads: one at a time, which need not be the one that began it.
-/// Ownership: keys and values point into it, and live until it ends. While it lives, LMDB cannot reuse the pages that
-/// it sees. Keep it only for a slice of work of about 1 ms, and never while waiting.
+/// Ownership: keys and values are valid until the transaction ends. Until then, LMDB cannot reuse the pages that the
+/// transaction sees. Keep a transaction only for a slice of work of about 1 ms, and never while waiting.
 /// Memory: a large row consists of parts. get_row() joins them, and keeps the result until the transaction ends or
 /// forget_joined() is called.
 /// Errors: kCorrupt if a checksum is wrong, with file, bucket and row. Nothing is returned then, and the owner stops
@@ -81,14 +81,14 @@ class ReadTransaction {
   /// The value of a row of bucket `key`. If the row is stored in one piece, the value is not copied. The search is
   /// faster if the caller knows the size of the value.
   base::Result<std::optional<base::BytesView>> get_row(base::BytesView row_key, std::size_t expected_size = 0) const;
-  /// Looks up several rows together. This is faster than one after the other, because their waits for memory overlap.
+  /// Looks up several rows together. This is faster than one after the other, because their cache misses overlap.
   base::Result<> get_rows(std::span<RowLookup> lookups) const;
   /// For callers that read many rows and keep none. The values that get_row() has returned so far become invalid.
   void forget_joined() const { joined_.clear(); }
   /// A row of any bucket.
   base::Result<std::optional<base::BytesView>> get(Bucket bucket, base::BytesView key) const;
 
-  /// Visits the rows of bucket `key` with first ≤ key < end, in order. An empty `end` stands for the last row.
+  /// Visits the rows of bucket `key` with first ≤ key < end, in order. An empty `end` means that there is no upper bound.
   base::Result<> scan_rows(base::BytesView first, base::BytesView end, const RowVisitor& visit) const;
   /// Visits all rows of a bucket, in the order of their keys.
   base::Result<> scan_bucket(Bucket bucket, const RowVisitor& visit) const;
@@ -113,7 +113,7 @@ class ReadTransaction {
 ///
 /// Write `for (auto there = cursor.seek(first); …; there = cursor.next())`. Each call returns whether there is a row,
 /// and verifies its checksum.
-/// Ownership: it must end before its transaction. key() and value() are valid until it moves.
+/// Ownership: destroy the cursor before its transaction. key() and value() are valid until the cursor moves.
 class RowCursor {
  public:
   /// kPlaces does not verify the checksums. It is for callers that need only the sizes of the rows, and read the rows

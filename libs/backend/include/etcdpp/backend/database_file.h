@@ -23,7 +23,7 @@ std::string database_path(const std::string& data_dir);
 /// Threads: one. Errors: those of PageReader.
 class DatabaseFile {
  public:
-  /// The contents of the tree `own`. A value is absent if its row is absent or has a wrong checksum.
+  /// What the backend records about the file, in the LMDB tree `own`. A value is absent if its row is absent or has a wrong checksum.
   struct Identity {
     std::optional<std::uint64_t> format_version;
     std::optional<std::uint64_t> cluster_id;
@@ -41,7 +41,7 @@ class DatabaseFile {
   /// The value of Identity::live_bytes for this number of rows, whose keys and values have this many bytes.
   static std::uint64_t live_bytes(std::uint64_t rows, std::uint64_t bytes);
 
-  /// Rows with a wrong checksum are returned too. They are marked, and contain the bytes as they are.
+  /// Rows with a wrong checksum are returned too, with their stored bytes and with `intact` set to false.
   struct FileRow {
     base::BytesView key;
     base::BytesView value;

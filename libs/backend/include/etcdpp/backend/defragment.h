@@ -24,13 +24,13 @@ struct DefragmentProgress {
   std::uint64_t total_bytes = 0;   ///< The same over all rows (Sizes::live).
 };
 
-/// How a defragmentation shares the disk with the log, which has priority: after each slice of copied and synced bytes
-/// it pauses.
+/// The pace of a defragmentation. The log has priority on the disk, so a defragmentation pauses after each slice that
+/// it has copied and synced.
 struct CopyPace {
   std::size_t slice_bytes = 1u << 20;
   base::Duration pause = std::chrono::milliseconds(2);
-  /// Asked after each slice, in the thread of the commit loop: whether the fdatasyncs of the log have become slower. If
-  /// so, the pause is the longest.
+  /// Returns whether the fdatasyncs of the log have become slower. The commit loop calls it after each slice, and
+  /// pauses for `longest_pause` if it returns true.
   std::function<bool()> log_is_slow;
   base::Duration longest_pause = std::chrono::milliseconds(50);
 };

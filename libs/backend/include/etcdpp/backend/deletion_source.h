@@ -12,7 +12,7 @@ namespace etcdpp::backend {
 /// One slice of the deletions of a compaction, within a transaction of the commit loop. It iterates over the rows of
 /// bucket `key`, and marks those that are to be deleted.
 ///
-/// Threads: that of the commit loop, only during the call that received it.
+/// Threads: only the commit loop, and only during the call of delete_some() that received the batch.
 class DeletionBatch {
  public:
   virtual ~DeletionBatch() = default;
@@ -29,7 +29,7 @@ class DeletionBatch {
   /// Writes a row of a small bucket in the same transaction. The last slice writes meta/finishedCompactRev.
   virtual void put(Bucket bucket, base::BytesView key, base::BytesView value) = 0;
 
-  /// Whether the slice has used up its rows or its time. Return then; the next transaction continues.
+  /// Whether the slice has reached its limit of rows or time. delete_some() should then return; a later transaction continues.
   virtual bool exhausted() const = 0;
 };
 
@@ -47,10 +47,10 @@ class DeletionSource {
   /// Visits rows and marks them, until the batch is exhausted or the compaction is finished. It is called only if
   /// pending() is true.
   virtual base::Result<> delete_some(DeletionBatch& batch) = 0;
-  /// The rows that the last delete_some() marked are deleted.
+  /// Called when the deletion of the rows that the last delete_some() marked has been committed.
   virtual void deletions_committed() = 0;
-  /// The transaction was abandoned for lack of space. Nothing that the last delete_some() did has happened; it will be
-  /// called again.
+  /// Called when the transaction has failed, so that the last delete_some() had no effect. If the cause was a lack of
+  /// space, delete_some() will be called again.
   virtual void deletions_aborted() = 0;
 };
 

@@ -20,8 +20,8 @@ class WriteTransaction;
 ///     ETCDPP_TRY(fresh->finish());                                 // from now on, Backend::open() can open it
 ///
 /// Threads: one.
-/// Durability: no file has the name of the database until finish() returns. The destructor, or the next start, removes
-/// what an interrupted copy has left.
+/// Durability: the file has a temporary name until finish() renames it. The destructor, or the next start, removes what
+/// an interrupted copy has left.
 /// Memory: the rows of one transaction (kSliceBytes).
 /// Errors: kLocked; kNotADatabase if there is a database already; kCorrupt if rows are out of order; kNoSpace; those of
 /// the system.

@@ -13,10 +13,10 @@ namespace etcdpp::backend {
 ///
 /// The program installs it once, before it opens a database. The library alone does not change signal handlers.
 struct MapFaultHandler {
-  /// Receives the description of the fault. It is called in a signal handler, in the thread that met the fault. That
-  /// thread holds no lock but may be anywhere in reading or writing rows, so a logger may be used. If `tell` is null,
-  /// or has not returned within five seconds, one line is written to standard error instead. Then the process ends with
-  /// `exit_status`.
+  /// Receives the description of the fault. It is called in a signal handler, in the thread that caused the fault. That
+  /// thread may be in the middle of reading or writing rows, but it holds no lock, so `tell` may use a logger. If
+  /// `tell` is null, or has not returned within five seconds, one line is written to standard error instead. Then the
+  /// process ends with `exit_status`.
   void (*tell)(std::string_view what) = nullptr;
   int exit_status = 1;
 };

@@ -14,17 +14,17 @@
 
 namespace etcdpp::backend {
 
-/// Reads the pages of an LMDB file without LMDB. It checks every number in them before it uses it.
+/// Reads the pages of an LMDB file without LMDB. Every number in a page is checked before it is used.
 ///
-/// LMDB trusts its file: a flipped bit there can cause a crash or wrong rows. Opening a database therefore verifies it
-/// here first. mvccdump reads only through this class, also the files of running members, because it writes nothing and
-/// takes not even a reader's slot in the lock file. It knows format 1 of LMDB 0.9 on 64-bit little-endian machines
-/// (docs/formats/database.md).
+/// LMDB trusts its file: a flipped bit there can cause a crash or wrong rows. Backend::open() therefore verifies the
+/// file with this class first. mvccdump reads only through this class. That is safe for the files of running members,
+/// because the class writes nothing and does not even take a reader's slot in the lock file. It knows format 1 of LMDB
+/// 0.9 on 64-bit little-endian machines (docs/formats/database.md).
 ///
 /// **Files that change.** A page that a commit no longer needs stays readable until two later commits have been made,
 /// because LMDB reuses it only in the third transaction. A scan therefore reads in chunks, and looks at the meta pages
-/// after each. If the chunk came too late, it is read again from a newer commit. The rows of one chunk belong to one
-/// commit; later chunks may belong to later commits.
+/// after each. If the pages of a chunk may have been reused meanwhile, the chunk is read again from a newer commit. The
+/// rows of one chunk belong to one commit; later chunks may belong to later commits.
 ///
 /// Threads: one.
 /// Errors: kNotADatabase; kDamaged with file and page; those of the system.
@@ -44,10 +44,10 @@ class PageReader {
 
   /// Returns whether the stored bytes of a row have the right checksum.
   using RowCheck = std::function<bool(std::string_view tree, base::BytesView key, base::BytesView stored)>;
-  /// Verifies the whole file, which nobody may write meanwhile: both meta pages; that each page is within its bounds
-  /// and filled without gaps; that keys are in order and in the range that the branches above them allow; that exactly
-  /// one tree, or the free list, reaches each page; the depth, the rows and the pages of each tree; and each row with
-  /// `check_row`.
+  /// Verifies the whole file, which nobody may write meanwhile. It checks that both meta pages are valid; that each
+  /// page is within its bounds and filled without gaps; that keys are in order and in the range that the branches above
+  /// them allow; that exactly one tree, or the free list, reaches each page; that each tree has its recorded depth and
+  /// numbers of rows and pages; and that each row passes `check_row`.
   ///
   /// `visit_row` receives each row of the named trees after it is checked, in the order of its tree. Damage may still
   /// be found after that.

@@ -22,18 +22,18 @@ struct SalvagedRow {
   /// Whether the newest meta page leads to this row. Other rows may belong to any earlier commit, because LMDB leaves
   /// old pages where they are.
   bool in_tree = true;
-  /// Too large for one page; `page` has its first part.
+  /// Whether the row is too large for one page and is stored in parts. `page` then has its first part.
   bool in_parts = false;
 };
 
-/// Something that cannot be reached or trusted any more.
+/// A part of the file that cannot be reached or trusted any more.
 struct SalvageLoss {
   std::uint64_t page = 0;
   /// The position in the file.
   std::uint64_t offset = 0;
   std::string what;
-  /// The keys that are lost with it, as they are in the tree: those of `tree` (if that is empty, of all trees) with
-  /// first ≤ key < end. Without an `end`, the range goes to the last key.
+  /// The lost keys are those of `tree` with first ≤ key < end, in the form in which the tree stores them. An empty
+  /// `tree` means all trees. Without an `end`, the range includes the last key.
   std::string tree;
   base::Bytes first;
   std::optional<base::Bytes> end;
@@ -51,16 +51,16 @@ struct SalvageReport {
   bool may_have_lost(Bucket bucket, base::BytesView key) const;
 };
 
-/// Finds every row with a right checksum in a database in any state, even without a valid meta page. First it hands out
-/// the rows that the trees still reach. Only if something is lost, it then hands out the rows on leaf pages outside the
-/// trees, and the caller takes those that were lost. It reads the file without LMDB and without locks.
+/// salvage() finds every row with a right checksum in a damaged database, even without a valid meta page. Its first
+/// pass visits the rows that the trees still reach. If something is lost, a second pass visits the rows on leaf pages
+/// outside the trees, and the caller picks those that were lost. The file is read without LMDB and without locks.
 ///
 /// Order: the rows of a tree are ordered by key. The rows outside the trees have no order.
 /// Threads: one.
 /// Memory: one bit per page, the pages of one path, one row, and the places of the parts of incomplete large rows.
 /// Errors: those of reading the file, and those of the visitor.
 using SalvageVisitor = std::function<base::Result<>(const SalvagedRow& row)>;
-/// Called once, between the two parts, with everything that is lost.
+/// Called once, after the first pass, with everything that is lost.
 using LossVisitor = std::function<base::Result<>(const SalvageReport& report)>;
 base::Result<SalvageReport> salvage(base::Env& env, const std::string& path, const SalvageVisitor& visit,
                                     const LossVisitor& lost = {});

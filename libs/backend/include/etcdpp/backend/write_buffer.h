@@ -23,17 +23,17 @@ struct Row {
 /// The changes of some consecutive log entries, which will become one transaction of the database. etcd calls this
 /// bucketBuffer.
 ///
-/// Apply fills the active buffer with rows of bucket `key` in ascending order, with operations on the nine small
-/// buckets, of which the last one for a key counts, and with the index, the term and the conf state of the entries. The
-/// buffer is frozen only between two entries.
+/// Apply fills the active buffer with three things: rows of bucket `key`, in ascending order; operations on the nine
+/// small buckets, where the last operation on a key wins; and the index, the term and the conf state of the entries.
+/// The buffer is frozen only between two entries.
 ///
 /// Threads: only apply writes. Rows never move, so other threads may read the first n rows while the buffer is being
-/// filled, if they received n with a release by the writer. The View contains this n. Only the commit loop reads
-/// everything else, after the buffer is frozen.
+/// filled, if the writer has published n with release ordering. The View contains this n. The other contents are read
+/// only by the commit loop, after the buffer is frozen.
 /// Ownership: the rows that are returned point into the buffer, and live as long as it does.
 class WriteBuffer {
  public:
-  /// `state_sum` is that of the entries before this buffer.
+  /// `state_sum` is the value of state_sum() after the entries that precede this buffer.
   explicit WriteBuffer(std::uint64_t state_sum = 0);
   WriteBuffer(const WriteBuffer&) = delete;
   WriteBuffer& operator=(const WriteBuffer&) = delete;
@@ -62,11 +62,11 @@ class WriteBuffer {
   /// Sets the raft configuration after that entry, as etcd's JSON.
   void set_conf_state(base::BytesView json);
 
-  /// Adds something to the state sum that is not a row.
+  /// Adds a change that is not stored as a row to the state sum.
   void add_to_sum(std::uint64_t fact);
-  /// The sum of the hashes of all changes by log entries up to now, modulo 2^64. Two members that have applied the same
-  /// entries since some index have added the same to it. Otherwise their data differ. Rows that a compaction deletes do
-  /// not count.
+  /// The sum of the hashes of all changes by log entries up to now, modulo 2^64. When two members apply the same
+  /// entries, their sums must grow by the same amount; if not, their data differ. The deletions of a compaction do not
+  /// change the sum.
   std::uint64_t state_sum() const { return state_sum_; }
 
   /// The number of rows. A reader in another thread uses the number in its View instead.
@@ -77,13 +77,13 @@ class WriteBuffer {
   /// The position of the first row with key ≥ `key` among the first `rows` rows, or `rows` if there is none.
   std::size_t lower_bound(base::BytesView key, std::size_t rows) const;
 
-  /// The number of rows and small operations, which the batch limit counts, and their size.
+  /// The number of rows and of operations on small buckets, which Options::batch_limit limits, and their size.
   std::size_t records() const { return rows_ + small_operations_; }
   std::size_t bytes() const { return bytes_; }
   /// Whether there is nothing to commit, not even an index.
   bool empty() const { return records() == 0 && applied_index_ == 0 && !conf_state_; }
 
-  /// The sum of key + value + 16 over all rows and puts. The quota will grow by this at most.
+  /// The sum of key + value + 16 over all rows and puts. The commit of this buffer increases Sizes::live by at most this much.
   std::uint64_t live_bytes() const { return live_bytes_; }
   std::uint64_t applied_index() const { return applied_index_; }
   std::uint64_t applied_term() const { return applied_term_; }

@@ -6,7 +6,7 @@
 
 namespace etcdpp::base {
 
-/// Writes base64 of bytes that arrive in pieces.
+/// Encodes bytes that arrive in pieces as base64.
 class Base64Writer {
  public:
   void write(std::string_view bytes, std::string& out);

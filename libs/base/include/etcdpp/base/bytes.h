@@ -30,7 +30,7 @@ inline std::uint64_t get_le64(const char* in) {
   return v;
 }
 
-/// Lower-case hexadecimal: of every byte, or of a number without leading zeros, which is how etcd prints ids.
+/// Formats each byte, or a number, as lower-case hexadecimal. A number has no leading zeros, like the ids that etcd prints.
 std::string hex(BytesView bytes);
 std::string hex(std::uint64_t id);
 
@@ -41,7 +41,7 @@ std::string printable(BytesView bytes);
 /// Immutable bytes that several owners share. The payload of an entry is passed from the socket to the log, to the
 /// peers and to apply without being copied.
 ///
-/// Threads: copies may be in any thread.
+/// Threads: each copy may be used in a different thread.
 class SharedBytes {
  public:
   SharedBytes() = default;

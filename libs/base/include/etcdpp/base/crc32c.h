@@ -9,7 +9,7 @@ namespace etcdpp::base {
 /// crc32.Update. It uses the processor's CRC instruction if there is one, and tables otherwise.
 std::uint32_t crc32c(std::uint32_t crc, std::string_view bytes);
 
-/// The same with tables on every processor. The tests compare the two.
+/// Computes the same value, but always with tables. The tests compare the two functions.
 std::uint32_t crc32c_portable(std::uint32_t crc, std::string_view bytes);
 
 }  // namespace etcdpp::base

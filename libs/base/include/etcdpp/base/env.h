@@ -38,8 +38,8 @@ class File {
   virtual Result<> lock(bool wait) = 0;
   /// Removes the clean pages of this file from the page cache, so that the next read comes from the device.
   virtual Result<> drop_cache() = 0;
-  /// Returns a position at or after `offset` such that everything between the two is zero: the next byte that has a
-  /// block on the disk, or the size of the file if there is none. A file system that does not know returns `offset`.
+  /// Skips a hole: returns the first position at or after `offset` that has a block on the disk, or the size of the
+  /// file if there is none. All skipped bytes are zero. If the file system cannot report holes, the result is `offset`.
   virtual Result<std::uint64_t> next_data(std::uint64_t offset) { return offset; }
   /// For a file that has been removed: whether its bytes are still needed, because somebody else has it open or because it
   /// has another name (a hard link, as in a copy by `cp -l`). If the file system does not know, it returns true.
@@ -64,10 +64,10 @@ class Env {
   /// Removes a directory with everything in it. It succeeds if there is no such directory.
   virtual Result<> remove_tree(const std::string& path) = 0;
   virtual Result<> rename(const std::string& from, const std::string& to) = 0;
-  /// Makes durable which names were created, renamed or removed in the directory.
+  /// Makes the creation, renaming and removal of files in the directory durable.
   virtual Result<> sync_directory(const std::string& path) = 0;
-  /// The number of bytes that this process can still write to the file system of `path`. It is the largest number if the
-  /// file system does not know.
+  /// The number of bytes that this process can still write to the file system of `path`. If the file system does not
+  /// report it, the result is the maximum of std::uint64_t.
   virtual Result<std::uint64_t> free_space(const std::string& /*path*/) { return std::numeric_limits<std::uint64_t>::max(); }
   /// Checks whether this process may read and write a file or directory. If not, the error names the owner and the user
   /// of this process, and says what to do. It succeeds if the file does not exist, or if the file system has no owners.

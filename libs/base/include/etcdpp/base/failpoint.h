@@ -7,8 +7,8 @@ namespace etcdpp::base {
 /// Failpoints are named places where a test can make the daemon sleep or crash. Only the preset `failpoints` compiles
 /// them in (docs/TESTING.md).
 ///
-/// The names are those of etcd's gofail points. The terms are a part of gofail's: "off", "panic", "sleep(100)" with
-/// milliseconds, and "3*panic", which acts once, when the place is reached for the third time.
+/// The names are those of etcd's gofail points. A term says what a failpoint does, in a subset of gofail's syntax: "off",
+/// "panic", "sleep(100)" in milliseconds, and "3*panic", which crashes when the place is reached for the third time.
 ///
 /// Threads: any.
 

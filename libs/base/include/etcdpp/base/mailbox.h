@@ -13,7 +13,7 @@
 
 namespace etcdpp::base {
 
-/// A bounded queue into a loop. Many threads send; one receiver takes everything that has gathered.
+/// A bounded queue that carries items to a loop. Many threads send; one receiver takes all waiting items at once.
 ///
 /// Threads: only the receiver calls take(), wait() and wait_until(); any thread may call the other functions.
 /// Bound: the sum of the costs of the waiting items (their bytes, or 1 for each). When the mailbox is full, try_push()
@@ -51,7 +51,7 @@ class Mailbox {
     if (wake) ready_.notify_one();
   }
 
-  /// Moves all items into `out`, in order, after clearing it. Returns true if there were any.
+  /// Clears `out`, and moves all items into it in order. Returns true if there were any.
   bool take(std::vector<T>& out) {
     out.clear();
     std::lock_guard lock(mutex_);

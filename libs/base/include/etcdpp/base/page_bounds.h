@@ -18,8 +18,8 @@ struct PageBounds {
   bool contains(BytesView key) const { return key >= first && (!end || key < *end); }
 };
 
-// These functions decide which keys of a damaged search tree salvage can trust. `range` has the bounds of a page,
-// according to the separators above it. They are pure. The caller reads the keys of the page.
+// These pure functions decide which keys can be trusted when a damaged search tree is salvaged. `range` has the bounds
+// of a page, according to the separators (the keys of the branch pages) above it. The caller reads the keys of the page.
 
 /// The key at a position of a page. Empty if it cannot be read.
 using KeyAt = std::function<std::optional<BytesView>(std::size_t)>;

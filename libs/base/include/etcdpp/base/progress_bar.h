@@ -9,7 +9,7 @@
 
 namespace etcdpp::base {
 
-/// Shows on a terminal how far long work is. All programs use this bar.
+/// Shows the progress of a long task on a terminal. All programs use this bar.
 ///
 ///     restoring [########............]  41 %  412 MB, 310 MB/s, 2 s left
 ///
@@ -26,7 +26,7 @@ class ProgressBar {
   ProgressBar(const ProgressBar&) = delete;
   ProgressBar& operator=(const ProgressBar&) = delete;
 
-  /// Writes to standard error. The sink is empty if that is not a terminal, unless `always` is set.
+  /// Returns a sink for standard error. The sink is empty if standard error is not a terminal and `always` is false.
   static Sink standard_error(bool always = false);
 
   /// Begins a part of the work, of about `total` bytes. If the total is not known, it is 0, and the bar shows no

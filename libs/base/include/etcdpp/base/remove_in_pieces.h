@@ -11,9 +11,9 @@ namespace etcdpp::base {
 /// about free blocks (the mount option `discard`), the syncs of all other files wait while blocks are freed: about 50 ms
 /// for 64 MB at once.
 ///
-/// A tool that is just reading the file can read to its end, and a hard link to it stays whole.
+/// A tool that has the file open can still read all of it, and a hard link to the file keeps the contents.
 ///
-/// The removal is durable before the first block is freed. So a power loss cannot bring the file back without its end.
+/// The removal is durable before the first block is freed, so a power loss cannot bring back a truncated file.
 Result<> remove_in_pieces(Env& env, const std::string& path);
 
 }  // namespace etcdpp::base

@@ -7,8 +7,8 @@
 
 namespace etcdpp::base {
 
-/// Points in time as people and programs write them: "2026-03-01T12:00:00.250Z" (RFC 3339). All numbers count from 1970. The
-/// functions are pure.
+/// These pure functions format and parse timestamps such as "2026-03-01T12:00:00.250Z" (RFC 3339). Milliseconds and
+/// microseconds are counted from 1970.
 
 /// In UTC, with three digits after the seconds.
 std::string rfc3339(std::int64_t wall_milliseconds);
@@ -16,7 +16,7 @@ std::string rfc3339(std::int64_t wall_milliseconds);
 std::string rfc3339_microseconds(std::int64_t wall_microseconds);
 
 /// Reads a time in any time zone ("+01:00") and returns milliseconds. The text may have up to nine digits after the seconds; those
-/// behind the third are ignored. The result is empty if the text is not such a time.
+/// after the third are ignored. The result is empty if the text is not such a time.
 std::optional<std::int64_t> parse_rfc3339(std::string_view text);
 
 }  // namespace etcdpp::base

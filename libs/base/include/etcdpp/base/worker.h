@@ -10,7 +10,7 @@
 
 namespace etcdpp::base {
 
-/// A thread that works beside its owner. It does one task at a time, in the order in which they are given.
+/// A background thread for one owner. It runs one task at a time, in the order in which the owner starts them.
 ///
 /// Code that can use a second thread takes a Worker as an option. Without one, in the simulator and in tests, it does
 /// the same work itself in the same order. Threads: one thread at a time calls start() and wait(). After wait(), the

@@ -18,7 +18,7 @@ namespace etcdpp::bolt {
 struct EarlierCommit {
   /// The page that has the list of buckets.
   std::uint64_t page = 0;
-  /// The previous meta page leads to this commit. Its pages are complete, unless a crash interrupted a later commit.
+  /// Whether the older meta page leads to this commit. If so, its pages are complete, unless a crash interrupted a later commit.
   bool is_last_before = false;
   std::vector<Bucket> buckets;
 };
@@ -27,8 +27,8 @@ struct EarlierCommit {
 /// visitor returns an error, the search ends with that error.
 base::Result<> find_earlier_commits(const Reader& reader, const std::function<base::Result<>(const EarlierCommit&)>& visit);
 
-/// The rows of a small bucket, which is stored within its list or on a single page. A later commit may have reused that
-/// page. For a larger bucket, the result is empty.
+/// The rows of a small bucket, which is stored inline in the list of buckets or on a single page. A later commit may
+/// have reused that page. For a larger bucket, the result is empty.
 std::vector<std::pair<base::Bytes, base::Bytes>> small_rows(const Reader& reader, const Bucket& bucket);
 
 /// The keys on the root page of an earlier commit's bucket. For a leaf, these are its rows; for a branch, the first row
@@ -37,8 +37,8 @@ std::vector<std::pair<base::Bytes, base::Bytes>> small_rows(const Reader& reader
 std::vector<base::Bytes> root_keys(const Reader& reader, const Bucket& bucket);
 
 /// Visits all keys of an earlier commit's bucket in order. Returns false if one of its pages has been overwritten; the
-/// keys that were visited then mean nothing. This is noticed because bbolt makes every separator equal to the first key
-/// below it, which is not true for a page that was reused.
+/// caller must then discard the visited keys. The scan recognises a reused page by its first key, which in an intact
+/// bbolt tree is equal to the separator above the page.
 base::Result<bool> scan_earlier_keys(const Reader& reader, const Bucket& bucket, const std::function<void(base::BytesView key)>& visit);
 
 }  // namespace etcdpp::bolt

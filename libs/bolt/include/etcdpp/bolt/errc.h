@@ -10,13 +10,13 @@ enum class Errc {
   kNotADatabase = 1,
   /// A page is not what the tree says, or is outside the file.
   kDamaged,
-  /// The row or path is larger than this reader holds in memory.
+  /// A row, or the pages from the root to a leaf, would need more memory than the reader allows.
   kTooLarge,
   /// The file's owner commits faster than a part of the file can be read.
   kBusy,
   /// Rows for the writer are out of order, or do not fit into a bbolt file.
   kBadRow,
-  /// The writing pass received other rows than the sizing pass.
+  /// The rows of the writing pass differ from those of the sizing pass.
   kOtherRows,
   /// The output file exists already.
   kExists,

@@ -27,7 +27,7 @@ struct Meta {
   std::uint64_t transaction = 0;
 };
 
-/// A bucket of the database. It has its own tree or, if it is small, a page within its value.
+/// A bucket of the database. It has its own tree or, if it is small, one page that is stored inline in the list of buckets.
 struct Bucket {
   base::Bytes name;
   std::uint64_t root = 0;

@@ -46,11 +46,11 @@ struct SalvageReport {
   std::uint64_t rows_in_tree = 0;
   std::uint64_t rows_outside = 0;
   std::uint64_t pages_outside = 0;
-  /// The first kMostLost ranges. `lost_count` is the number of all.
+  /// The first kMostLost ranges. `lost_count` is the total number.
   std::vector<LostRange> lost;
   std::uint64_t lost_count = 0;
   /// Leaf pages that no tree reaches, although a valid free list does not contain them. They belong to the newest
-  /// commit, and the pages that led to them are lost. At most kMostLost are listed; `stray_count` is the number of all.
+  /// commit, and the pages that led to them are lost. At most kMostLost are listed; `stray_count` is the total number.
   /// A file without a free list, as etcd writes it on Linux, has none.
   std::vector<Problem> strays;
   std::uint64_t stray_count = 0;

@@ -24,10 +24,10 @@ struct Verdict {
   std::uint64_t free_pages = 0;
   std::uint64_t buckets = 0;
   std::uint64_t rows = 0;
-  /// The first kMostProblems faults. `problem_count` is the number of all.
+  /// The first kMostProblems faults. `problem_count` is the total number.
   std::vector<Problem> problems;
   std::uint64_t problem_count = 0;
-  /// The file changed while it was read, so the faults may be due to that.
+  /// The file changed while it was read, so the reported faults may not be real.
   bool overtaken = false;
 
   bool whole() const { return problem_count == 0 && !overtaken; }

@@ -35,8 +35,8 @@ struct Plan {
 ///
 /// Threads: one. Memory: two pages for each level of a tree, whatever the number of rows.
 /// Errors: kBadRow (out of order, without a key, or too long), kOtherRows, and those of the sink.
-/// Format: docs/formats/bbolt.md. As in bbolt, a bucket of up to a quarter of a page is stored inside its own value. As
-/// in etcd, there is no free list.
+/// Format: docs/formats/bbolt.md. As in bbolt, a bucket of up to a quarter of a page is stored inline in the list of
+/// buckets. As in etcd, there is no free list.
 class Writer {
  public:
   using Sink = std::function<base::Result<>(base::BytesView bytes)>;

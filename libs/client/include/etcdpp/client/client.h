@@ -20,12 +20,12 @@ class WatchStream;
 /// A call first waits for a connected endpoint, beginning with the one that worked last. Until then nothing has been
 /// sent, so any request can move to the next endpoint. Once it has been sent, the answer Unavailable does not say
 /// whether the request was executed. Calls that change nothing are then repeated on the next endpoint; others return
-/// the error. After each majority of the endpoints has failed, the call waits for Options::retry_wait.
+/// the error. Each time a majority of the endpoints has failed, the call waits for Options::retry_wait.
 ///
 /// Threads: any. Calls block, and may run at the same time. The client must outlive its streams (WatchStream,
 /// LeaseKeeper).
 /// Errors: StatusCode with the description of the server. When its own timeout has passed, a call returns
-/// kDeadlineExceeded with "context deadline exceeded", whatever it was waiting for. etcd: clientv3.Client, without a
+/// kDeadlineExceeded with "context deadline exceeded", whatever it was waiting for. The class is like etcd's clientv3.Client, without a
 /// thread for balancing and without automatic synchronisation of the endpoints.
 ///
 ///     auto client = client::Client::open({.endpoints = {"127.0.0.1:2379"}});

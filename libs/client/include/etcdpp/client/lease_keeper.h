@@ -19,7 +19,7 @@ class Client;
 /// Threads: one thread calls next(); any may call stop().
 /// Errors: next() returns Errc::kLeaseExpired if the server says that the lease does not exist, or if its time has
 /// passed without a successful renewal. It returns Errc::kClosed after stop(), and any status that a retry cannot
-/// change, such as a failed authentication. etcd: clientv3.Lease.KeepAlive, for one lease. It opens a short stream for
+/// change, such as a failed authentication. The class is like etcd's clientv3.Lease.KeepAlive for one lease, but opens a short stream for
 /// each renewal instead of one stream for all.
 class LeaseKeeper {
  public:

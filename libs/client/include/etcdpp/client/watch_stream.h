@@ -16,9 +16,9 @@ class Client;
 ///
 /// Threads: one thread calls next(); any may call add(), remove(), request_progress() and close().
 /// Order: the events of a watcher are ordered by revision. The fragments of a large response are joined.
-/// Errors: next() returns Errc::kClosed after close(). It returns a status if the server ended the stream for good: any
-/// status except Unavailable and Internal, which also occur when a connection is lost, and either of these with
-/// "etcdserver: no leader". etcd: clientv3.Watcher. Like etcdctl, it sends `hasleader` with its requests.
+/// Errors: next() returns Errc::kClosed after close(), or the status with which the server ended the stream. After Unavailable and
+/// Internal, which also occur when a connection is lost, the stream connects again instead, unless the text is "etcdserver: no leader".
+/// The class is like etcd's clientv3.Watcher. Like etcdctl, it sends `hasleader` with its requests.
 class WatchStream {
  public:
   explicit WatchStream(Client& client);

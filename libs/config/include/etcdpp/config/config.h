@@ -19,7 +19,7 @@ namespace etcdpp::config {
 
 using std::chrono::milliseconds;
 
-/// The version of etcd whose behaviour, wire and files this server has.
+/// The version of etcd whose behaviour, wire protocol and file formats this server implements.
 inline constexpr std::string_view kEtcdVersion = "3.7.4";
 
 /// The certificates of one listener, for clients or for peers.
@@ -60,8 +60,8 @@ struct Discovery {
 
 /// All settings of etcd 3.7's command line, environment and configuration file, with their defaults.
 ///
-/// parse_command_line() (flags.h) creates it; it has validated the settings, and refused those that are not supported
-/// yet (supported.h). Tests fill in a Config by hand and call validate(). There is one field per flag, in the order of
+/// parse_command_line() (flags.h) creates a Config, validates it, and refuses settings that are not supported yet
+/// (supported.h). Tests fill in a Config by hand and call validate(). There is one field per flag, in the order of
 /// `etcdppd --help`. Where etcd replaces a zero by a default later, there is a function `effective_…`.
 struct Config {
   // Member.
@@ -163,7 +163,7 @@ struct Config {
   // Unsafe.
   bool force_new_cluster = false;
   bool unsafe_no_fsync = false;
-  /// A flag of etcdpp, not of etcd: starts with a log that has lost synced data, without the missing part.
+  /// A flag of etcdpp, not of etcd: if the log has lost synced data, the member starts anyway, without the lost part.
   bool force_truncate_wal = false;
   /// A flag of etcdpp, not of etcd: skips the committed entry with this index if it cannot be decoded. 0 skips none.
   std::uint64_t force_skip_entry = 0;
@@ -179,7 +179,7 @@ struct Config {
   /// The parsed initial-cluster. validate() has checked it.
   base::Result<InitialCluster> members() const;
   int election_ticks() const { return static_cast<int>(election_timeout / heartbeat_interval); }
-  /// The time limit for a proposal, a linearizable read or a forwarded lease call: 5 s and two election timeouts.
+  /// The time limit for a proposal, a linearizable read or a forwarded lease call: 5 s plus two election timeouts.
   base::Duration request_timeout() const { return std::chrono::seconds(5) + 2 * election_timeout; }
   /// In bytes; 0 means no quota.
   std::uint64_t effective_quota_bytes() const;
@@ -198,13 +198,13 @@ struct Config {
 /// `initialized` says whether the data directory already has a member.
 void log_settings(const Config& config, bool initialized, base::Logger& logger);
 
-/// Which settings the operator has set explicitly, as far as the validation needs that.
+/// Which settings the operator has set explicitly. Only those that matter to validate() are listed.
 struct Given {
   bool listen_client_urls = false;
   bool advertise_client_urls = false;
 };
 
-/// Checks what etcd checks before it starts anything. The context of the error is etcd's sentence.
+/// Checks what etcd checks before it starts anything. The context of the error is etcd's message.
 base::Result<> validate(const Config& config, const Given& given = {});
 /// Checks what etcd notices only when it opens its listeners: https without certificates, two listeners with one URL,
 /// an invalid retention. It opens no socket.

@@ -4,8 +4,8 @@
 
 namespace etcdpp::config {
 
-/// Why a configuration is refused. The code is the kind of error. The context is a sentence for the operator; it is
-/// etcd's where tools compare it.
+/// Why a configuration is refused. The code is the kind of error. The context is a message for the operator, with
+/// etcd's wording wherever tools depend on the text.
 enum class Errc {
   kInvalidUrl = 1,
   kInvalidInitialCluster,

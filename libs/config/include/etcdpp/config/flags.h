@@ -12,7 +12,7 @@
 
 namespace etcdpp::config {
 
-/// A line that is written to the log when the logger is open.
+/// A log line that is held back until the logger is open.
 struct StartupLine {
   base::LogLevel level = base::LogLevel::kInfo;
   std::string message;

@@ -28,8 +28,8 @@ using Resolver = std::function<std::optional<std::string>(const std::string& hos
 std::optional<std::string> address_of(const std::string& host);
 
 /// Checks what etcd checks before it creates a new member: its name is in the list, no URL occurs twice, and its URLs
-/// are those that it advertises. They are compared as text first, and then after resolving the names. The context of
-/// the error is etcd's sentence. It is not called if there is already a write-ahead log.
+/// are those that it advertises. URLs are compared as text first, and then after resolving the host names. The context
+/// of the error is etcd's message. A member that already has a write-ahead log skips this check.
 base::Result<> check_local_member(const InitialCluster& cluster, const std::string& name,
                                   const std::vector<Url>& advertised, const Resolver& resolve = {});
 

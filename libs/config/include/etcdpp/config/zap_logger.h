@@ -41,9 +41,9 @@ struct LogOptions {
   std::function<std::int64_t()> wall_microseconds;
 };
 
-/// Reads the values of the flags. `level` is "debug" to "fatal" in upper or lower case, and `format` is "json" or
-/// "console". If they are empty, they mean "info" and "json", and no outputs mean "default". For any other value, the
-/// context of the error is etcd's sentence.
+/// Parses the values of the flags. `level` is "debug" to "fatal" in upper or lower case, and `format` is "json" or
+/// "console". Empty arguments mean "info", "json" and the output "default". Any other level or format is an error,
+/// whose context is etcd's message.
 base::Result<LogOptions> log_options(std::string_view level, std::string_view format,
                                      const std::vector<std::string>& outputs);
 

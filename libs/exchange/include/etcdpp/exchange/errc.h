@@ -10,7 +10,7 @@ enum class Errc {
   kBadRow = 1,
   /// The file changed while it was read.
   kInUse,
-  /// The rows from another member were damaged on their way, or are no rows.
+  /// The stream from another member was damaged in transit, or does not have the format of row_stream.h.
   kBadStream,
 };
 

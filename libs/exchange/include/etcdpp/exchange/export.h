@@ -20,8 +20,8 @@ using BucketScan = std::function<base::Result<>(backend::Bucket bucket, const ba
 /// Writes all ten buckets, including empty ones: etcd crashes when it writes to a missing bucket.
 base::Result<> write_buckets(const BucketScan& scan, bolt::Writer& writer);
 
-/// Exports the database of a running member: as a bbolt database, as etcd would have it, or as rows for another member
-/// of etcdpp. Maintenance.Snapshot streams the former.
+/// Exports the database of a running member, either as a bbolt file like etcd's or as a row stream for another member
+/// of etcdpp. Maintenance.Snapshot streams the bbolt file.
 ///
 /// The whole export comes from one LMDB read transaction, which begins right after a commit. Rows, consistent index,
 /// term, conf state and the marks of compaction therefore belong together, whatever the member does meanwhile. The rows
@@ -36,7 +36,7 @@ base::Result<> write_buckets(const BucketScan& scan, bolt::Writer& writer);
 ///     ETCDPP_TRY(exported->write_rows(send, pace));
 ///
 /// Threads: one at a time. Memory: a few pages.
-/// Errors: those of the backend (kCorrupt stops the member), of the sink and of the pace.
+/// Errors: those of the backend (kCorrupt stops the member), and those that the callbacks `sink` and `pace` return.
 class Export {
  public:
   static base::Result<std::unique_ptr<Export>> begin(std::shared_ptr<const backend::Database> database);
@@ -64,7 +64,7 @@ class Export {
  private:
   Export(std::shared_ptr<const backend::Database> database, backend::ReadTransaction transaction)
       : database_(std::move(database)), transaction_(std::move(transaction)) {}
-  /// Scans the buckets of this export, and calls `pace` on the way, which must outlive the result.
+  /// Returns a function that scans the buckets of this export and calls `pace` meanwhile. `pace` must outlive that function.
   BucketScan paced(backend::RowCursor::Check check, const Pace& pace) const;
 
   const std::shared_ptr<const backend::Database> database_;

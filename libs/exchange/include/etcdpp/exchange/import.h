@@ -27,7 +27,7 @@ class Import {
   /// Receives the number of bytes read so far, and the total.
   using Progress = std::function<void(std::uint64_t done, std::uint64_t total)>;
   base::Result<> copy_to(const RowSink& sink, const Progress& progress = {});
-  /// The caller then calls FreshDatabase::finish().
+  /// Copies the rows into `fresh`. The caller then calls FreshDatabase::finish().
   base::Result<> copy_to(backend::FreshDatabase& fresh, const Progress& progress = {});
   std::uint64_t rows() const { return rows_; }
 

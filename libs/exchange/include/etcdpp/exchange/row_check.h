@@ -34,17 +34,17 @@ struct EtcdFacts {
   bool empty() const { return consistent_index == 0 && members.empty() && !has_keys; }
 };
 
-/// Looks at each row of a foreign database before this member takes it. It refuses whatever Store::restore would refuse,
-/// and collects the facts.
+/// Checks each row of a database from etcd or from another member before this member uses it. It refuses whatever
+/// Store::restore would refuse, and collects the EtcdFacts.
 ///
 /// Import uses it for the rows of a bbolt file, and the server for rows that another member sends (row_stream.h).
 /// Threads: one. Errors: kBadRow, with the origin, the bucket and the row.
 class RowCheck {
  public:
-  /// `origin` begins the errors: a path, or who has sent the rows.
+  /// Each error message begins with `origin`, which is a path or the sender of the rows.
   explicit RowCheck(std::string origin) : origin_(std::move(origin)) {}
 
-  /// The rows of bucket `key` must come in their order.
+  /// The rows of bucket `key` must come in ascending order of revision.
   base::Result<> add(backend::Bucket bucket, base::BytesView key, base::BytesView value);
   /// The facts in the rows so far.
   const EtcdFacts& facts() const { return facts_; }

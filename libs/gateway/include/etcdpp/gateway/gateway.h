@@ -19,7 +19,7 @@ class LongBodies;
 ///
 /// Each request becomes a net::GrpcCall, and its JSON becomes the bytes of the protobuf message. So the handlers, the
 /// interceptors and the observer of the GrpcServer see a call like any other, and each method exists only once. The
-/// answer becomes JSON while the client takes it, so a long list needs no more memory than over gRPC.
+/// answer is converted to JSON as the client reads it, so a long list needs no more memory than over gRPC.
 ///
 /// Paths, JSON, statuses and texts of errors are those of etcd 3.7. A path whose method the GrpcServer does not have
 /// answers UNIMPLEMENTED. The body of a stream (Watch, LeaseKeepAlive) is a sequence of JSON values, and each message of

@@ -13,10 +13,10 @@ namespace etcdpp::inspect {
 
 /// Finds the prefixes with the most writes among any number of keys, in limited memory. `waldump summary` and `etcdppctl top` use it.
 ///
-/// The algorithm is Space-Saving (Metwally, Agrawal and El Abbadi, 2005). It has kMost counters. If a new prefix finds none free, it
-/// takes that of the rarest one, and inherits its count for the order of the counters, but not for the results. So a prefix that has
-/// more than 1/kMost of all writes is always among the counters, and no result is ever too high. Results are exact as long as there
-/// are at most kMost prefixes. One owner.
+/// The algorithm is Space-Saving (Metwally, Agrawal and El Abbadi, 2005), with kMost counters. If no counter is free, a
+/// new prefix takes over the counter of the rarest prefix. The inherited count is used to rank the counters, but is not
+/// reported. So a prefix with more than 1/kMost of all writes always has a counter, and no result is ever too high.
+/// Results are exact as long as there are at most kMost prefixes. Threads: one owner.
 class HotPrefixes {
  public:
   struct Heat {
@@ -28,7 +28,7 @@ class HotPrefixes {
   /// At most `count` prefixes, the one with the most writes first.
   std::vector<std::pair<std::string, Heat>> hottest(std::size_t count) const;
 
-  /// The key up to its last '/', which is included. If the key has no '/', the part before its first digit.
+  /// The key up to and including its last '/' or, if it has none, the part before its first digit. Only the first 256 bytes count.
   static base::BytesView prefix_of(base::BytesView key);
 
   static constexpr std::size_t kMost = 16384;

@@ -15,11 +15,11 @@ struct Sides {
 };
 
 /// Compares two values of a key. The result is a list with a map for each field that differs: its path in `field`, and
-/// its contents on both sides, as far as the field exists there. `spec.containers[web].image` is the image of the
+/// its contents on each side where the field exists. `spec.containers[web].image` is the image of the
 /// container with the name `web`.
 ///
 /// `metadata.managedFields` changes with every request, so it is listed only if nothing else differs. Contents of
-/// Secrets are starred on request; the list still tells which of them differ.
+/// Secrets are masked with stars if `secrets` is kStarred; the list still shows which of them differ.
 Node differences(base::BytesView key, base::BytesView first, base::BytesView second, Secrets secrets, Sides sides);
 
 /// Describes the successive values of one key: the first one in full, and of the later ones only what has changed.
@@ -30,7 +30,7 @@ class ValueHistory {
 
   /// Adds `object` or `changes` to the record of a put.
   void put(base::BytesView value, Node& record);
-  /// Tells the value before the first put, so that this put is shown as changes, too.
+  /// Sets the value that the key had before the first put, so that the first put is also shown as a list of changes.
   void begin_after(base::BytesView value) { last_ = base::Bytes(value); }
   /// The key was deleted, so its next value is shown in full.
   void erase() { last_.reset(); }

@@ -20,7 +20,7 @@ struct NamedNode {
 };
 using Member = NamedNode<Node>;
 
-/// A node of a document, as YAML and JSON know them: null, a truth value, a number, a string, a list or a map.
+/// A node of a YAML or JSON document: null, a boolean, a number, a string, a list or a map.
 ///
 /// read_value() makes documents from the values of etcd, to_yaml() writes them. A map keeps its members in the order
 /// in which they were added. Maps that come from Kubernetes are in the order in which kubectl writes them. Threads: a
@@ -47,10 +47,10 @@ struct Node {
   List* list() { return std::get_if<List>(&value); }
   Map* map() { return std::get_if<Map>(&value); }
 
-  /// Returns what a map has under `name`, or null if it has nothing there or this node is no map.
+  /// Returns the member `name` of a map, or nullptr if there is no such member or this node is not a map.
   const Node* find(std::string_view name) const;
   Node* find(std::string_view name);
-  /// Adds a member at the end of a map. Null becomes a map. The name must be new.
+  /// Adds a member at the end of a map. A null node becomes a map first. The name must be new.
   void add(std::string name, Node node);
 
   std::variant<std::monostate, bool, std::int64_t, std::uint64_t, double, std::string, List, Map> value;

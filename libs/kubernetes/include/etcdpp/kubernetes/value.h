@@ -11,13 +11,13 @@ namespace etcdpp::kubernetes {
 /// output. The functions are pure, and accept any bytes.
 ///
 /// Limits: an object has at most kMaxNodes nodes, which are at most kMaxDepth levels deep. The stack must have room for
-/// that depth (about 200 KiB). Objects beyond the limits are not objects for this library.
+/// that depth (about 200 KiB). An object that exceeds these limits is not decoded.
 inline constexpr std::size_t kMaxNodes = 1'000'000;
 inline constexpr int kMaxDepth = 300;
 
 struct Value {
   enum class What {
-    kObject,     ///< `object` is what `kubectl get -o yaml` would show, but for the resourceVersion
+    kObject,     ///< `object` is what `kubectl get -o yaml` would show, except for the resourceVersion
     kEncrypted,  ///< the API server has encrypted the value with `provider` and its key `key_name`
     kDamaged,    ///< the value begins as an object, but `problem` prevents reading it
     kOther,      ///< the value does not come from Kubernetes

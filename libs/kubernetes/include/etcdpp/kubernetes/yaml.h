@@ -13,7 +13,7 @@ namespace etcdpp::kubernetes {
 /// The depth of the recursion is that of the document, which read_value() limits.
 std::string to_yaml(const Node& document);
 
-/// Writes several documents into one text, with `---` between them. One owner.
+/// Writes several documents into one text, with `---` between them. Threads: one owner.
 class YamlStream {
  public:
   /// The text that the next document adds.

@@ -9,9 +9,9 @@
 
 namespace etcdpp::lease {
 
-/// Deadlines with their ids, the earliest first. An entry takes sixteen bytes, and there is no index by id. Entries in
-/// the middle are never moved or erased. When an entry comes to the top, its owner compares its time, and drops it if
-/// it is out of date.
+/// A heap of deadlines with their ids, the earliest first. An entry takes sixteen bytes. There is no index by id, so a
+/// single entry cannot be updated or erased. Instead, the owner of the heap checks each entry that reaches the top, and
+/// drops the entry if its time is out of date.
 class DeadlineHeap {
  public:
   struct Entry {

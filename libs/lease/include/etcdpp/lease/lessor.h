@@ -30,13 +30,13 @@ class LeaseRows {
 struct LessorOptions {
   base::Duration heartbeat_interval = std::chrono::milliseconds(100);
   int election_ticks = 10;
-  /// The feature gate LeaseCheckpoint: whether a primary offers checkpoints. It applies them in any case.
+  /// The feature gate LeaseCheckpoint: whether take_checkpoints() offers checkpoints. Committed ones are always applied.
   bool checkpoint = false;
   base::Duration checkpoint_interval = std::chrono::minutes(5);
   /// If a lease that was handed out as expired still exists after this time, its revocation may have failed, and it is
-  /// handed out again. (In etcd this is the request timeout: 5 s and two elections.)
+  /// handed out again. (In etcd this is the request timeout: 5 s plus two election timeouts.)
   base::Duration recheck_interval = std::chrono::seconds(7);
-  /// From 1,000 leases on, promote() lets at most this many expire in any one second.
+  /// If there are 1,000 leases or more, promote() lets at most this many expire per second.
   std::size_t spread_per_second = 750;
 };
 
@@ -47,12 +47,12 @@ struct LessorOptions {
 /// time_to_live, take_expired, take_checkpoints, promote and demote.
 ///
 /// Threads: one owner.
-/// Time: each call receives it as an argument. A renewal needs the monotonic clock as it is when the renewal is handled
-/// and the leadership is confirmed. For expiry, an older reading is good enough.
-/// Durability: each call passes id, TTL and remaining TTL to LeaseRows. After a restart, the store attaches the keys
-/// again.
-/// Errors: errc.h. A refused call changes nothing. etcd: server/lease, with two differences. A renewal does not move
-/// the heap, and revocations are not limited to 1,000 per second.
+/// Time: the caller passes it as an argument. A renewal needs a fresh reading of the monotonic clock, taken when the
+/// renewal is handled and the leadership is confirmed. For expiry, an older reading is good enough.
+/// Durability: grant(), revoke() and checkpoint() with `persist` update the lease's row (id, TTL, remaining TTL)
+/// through LeaseRows. After a restart, the store attaches the keys again.
+/// Errors: errc.h. A refused call changes nothing. The class follows etcd's server/lease, with two differences: a
+/// renewal normally leaves the expiry heap unchanged, and revocations are not limited to 1,000 per second.
 ///
 /// Only the *primary* has expiry times. This is the leader, once it has applied the first entry of its term. On all
 /// other members, a lease lives until a log entry revokes it.
@@ -73,21 +73,21 @@ class Lessor {
   /// Removes the lease, its row and its attachments. Returns the attached keys in the order of their bytes. The caller
   /// deletes them from the store in one transaction of the same entry.
   base::Result<std::vector<base::Bytes>> revoke(LeaseId id);
-  /// Detaches at most `most` keys from the lease and adds them to `keys`. Returns false when it has no more. With this, the
-  /// caller can take the keys of a large lease in slices before it calls revoke().
+  /// Detaches at most `most` keys from the lease and adds them to `keys`. Returns false when the lease has no keys
+  /// left. The caller can thus take the keys of a large lease in slices before it calls revoke().
   bool take_keys(LeaseId id, std::size_t most, std::vector<base::Bytes>& keys);
-  /// Attaches `key` to the lease, and detaches it from any other. kNotFound changes nothing; check with exists() before
-  /// the put is written. Id 0 only detaches.
+  /// Attaches `key` to the lease, and detaches it from any other. For an unknown lease, it returns kNotFound and
+  /// changes nothing; check with exists() before the put is written. Id 0 only detaches.
   base::Result<> attach(LeaseId id, base::BytesView key);
   /// Detaches `key` from its lease, if it has one.
   void detach(base::BytesView key);
-  /// Stores the remaining TTL; 0 clears it. The cluster version or the feature gate decides about `persist`.
+  /// Stores the remaining TTL; 0 clears it. `persist` also writes the row; it depends on the cluster version or the feature gate.
   base::Result<> checkpoint(LeaseId id, std::int64_t remaining_ttl_seconds, bool persist, base::Instant now);
   /// Adds one row of the bucket to an empty lessor, at a start or from a snapshot. A TTL below this member's minimum is
   /// raised.
   base::Result<> restore_row(base::BytesView key, base::BytesView value);
 
-  // --- Questions, from anywhere in the loop.
+  // --- Queries, which may be called from anywhere in the apply loop.
 
   bool exists(LeaseId id) const { return leases_.contains(id); }
   /// Returns 0 if the key has no lease.
@@ -99,9 +99,9 @@ class Lessor {
   /// All ids, ordered by the times at which the leases expire. Leases with equal times are in the order of their ids.
   std::vector<LeaseId> leases() const;
 
-  // These functions make the same two lists in slices, so that the owner can do other work in between. A list contains
-  // everything that exists during the whole walk. What is added or removed meanwhile may be in it or not. Sort the list
-  // when it is complete.
+  // These functions build the lists of keys() and leases() in slices, so that the owner can do other work in between. A
+  // list contains every item that exists during the whole walk. An item that is added or removed meanwhile may or may
+  // not be listed. Sort the list when it is complete.
 
   std::size_t count_keys(LeaseId id) const;
   /// Adds at most `most` keys of the lease to `keys`, and returns false when there are no more. `left` is the number of
@@ -125,14 +125,14 @@ class Lessor {
     std::int64_t ttl_seconds;
     std::int64_t granted_ttl_seconds;
   };
-  /// Returns kNotFound, or kNotPrimary, because only the primary knows.
+  /// Errors: kNotFound, and kNotPrimary, because only the primary knows the expiry times.
   base::Result<TimeToLive> time_to_live(LeaseId id, base::Instant now) const;
 
   // --- Only for the primary.
 
   bool primary() const { return primary_; }
-  /// Each lease gets its remaining TTL, or the whole one, from now on, plus `extend`, which is the election timeout. If
-  /// too many would expire in the same second, they are spread out.
+  /// Makes this member the primary. Each lease expires at `now` plus `extend` (the election timeout) plus its checkpointed
+  /// remaining TTL, or its whole TTL if it has no checkpoint. If too many would expire in the same second, they are spread out.
   void promote(base::Duration extend, base::Instant now);
   /// Forgets all expiry times.
   void demote();
@@ -140,8 +140,8 @@ class Lessor {
   enum class Renewal {
     kRenewed,  ///< The lease has its whole TTL again, from `now`.
     kExpired,  ///< Too late. Answer TTL 0 when revoke() has removed the lease, or kNotPrimary after demote().
-    /// Apply a checkpoint of 0 first. Then call again, with `cleared` as offered() was before that checkpoint was
-    /// proposed.
+    /// The caller must read offered(), propose a checkpoint of 0, and wait until it is applied. It then calls renew()
+    /// again, and passes the value that it read as `cleared`.
     kCheckpointFirst,
   };
   struct Renewed {
@@ -150,13 +150,13 @@ class Lessor {
   };
   /// Renews a lease. Errors: kNotPrimary, kNotFound.
   ///
-  /// If a checkpoint was offered before the renewal and is applied after it, the next leader would count from the
-  /// remaining time of that checkpoint. So after an offer, the renewal needs a checkpoint of its own, which follows the
-  /// offered one in the log. `cleared` says that such a checkpoint of 0 has been applied; it is the value of offered()
-  /// before that one was proposed.
+  /// If take_checkpoints() offered a checkpoint before the renewal and that checkpoint is applied afterwards, the next
+  /// leader would use its outdated remaining TTL. So after an offer, the renewal needs a checkpoint of 0, which follows
+  /// the offered one in the log. Once the checkpoint of 0 is applied, pass as `cleared` the value that offered() had
+  /// before this checkpoint was proposed.
   ///
-  /// If the renewal had to wait, `arrived` is the time when it reached this member. It decides whether the renewal came in
-  /// time. A lease that take_expired() has returned is over in any case.
+  /// If the renewal had to wait, `arrived` is the time when it reached this member; that time decides whether it came
+  /// before the expiry. A lease that take_expired() has returned cannot be renewed, whatever `arrived` says.
   base::Result<Renewed> renew(LeaseId id, base::Instant now, std::uint64_t cleared = 0, std::optional<base::Instant> arrived = {});
   /// How many checkpoints take_checkpoints() has handed out.
   std::uint64_t offered() const { return offered_; }
@@ -197,7 +197,7 @@ class Lessor {
     base::Instant checkpoint_time = base::Instant::max();
     /// The value of offered() at the last offer for this lease, which may not be applied yet. 0 if there was none.
     std::uint64_t offer = 0;
-    /// take_expired() has returned it, so a revocation may be on its way.
+    /// take_expired() has returned this lease, so a revocation may be on its way.
     bool ending = false;
     /// The keys, as nodes of items_. Null if there are none.
     std::unique_ptr<std::vector<Items::value_type*>> keys;

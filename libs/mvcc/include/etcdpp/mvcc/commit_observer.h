@@ -7,7 +7,7 @@
 
 namespace etcdpp::mvcc {
 
-/// One change of a key in a write transaction. Its views are valid only during the call.
+/// One change of a key in a write transaction. The bytes to which it points are valid only during on_change().
 struct Change {
   Revision revision;
   bool tombstone = false;
@@ -26,7 +26,7 @@ class CommitObserver {
  public:
   virtual ~CommitObserver() = default;
 
-  /// A change within the current transaction. Its sub is 0, 1, 2…
+  /// Reports a change of the current transaction. The sub revisions of its changes are 0, 1, 2…
   virtual void on_change(const Change& change) = 0;
   /// The transaction with main revision `main` is complete. It is not called for a transaction without changes.
   virtual void on_end(std::int64_t main) = 0;

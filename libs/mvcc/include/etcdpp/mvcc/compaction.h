@@ -16,7 +16,7 @@
 
 namespace etcdpp::mvcc {
 
-/// The names of the two marks in bucket `meta`. Their values are row keys with sub 0.
+/// The keys in bucket `meta` for the last scheduled and the last finished compaction. Their values are row keys with sub 0.
 inline constexpr base::BytesView kScheduledCompactRevKey = "scheduledCompactRev";
 inline constexpr base::BytesView kFinishedCompactRevKey = "finishedCompactRev";
 
@@ -36,7 +36,7 @@ inline constexpr base::BytesView kFinishedCompactRevKey = "finishedCompactRev";
 /// caller's thread if there is no compaction.
 class Compaction final : public backend::DeletionSource {
  public:
-  /// `store` is the number of the store to which it belongs.
+  /// `store` is the number of the store that owns this object (View::store).
   Compaction(TreeIndex& index, Views& views, std::uint64_t store) : index_(index), views_(views), store_(store) {}
 
   struct Job {
@@ -60,8 +60,8 @@ class Compaction final : public backend::DeletionSource {
   /// Calls `done` when all compactions that are scheduled now are finished. The response of a physical compaction waits
   /// for this, and then for a commit.
   void when_idle(std::function<void()> done);
-  /// The callbacks of those who still wait. When the store was replaced, its compactions never finish; pass the callbacks
-  /// to when_idle() of the new store, which has the same compactions.
+  /// Removes and returns the when_idle() callbacks that have not run yet. The compactions of a replaced store never
+  /// finish, so pass the callbacks to when_idle() of the new store, which has the same compactions.
   std::vector<std::function<void()>> take_waiting();
   /// The newest revision whose compaction is finished; −1 if there is none.
   std::int64_t finished_revision() const;
@@ -93,7 +93,7 @@ class Compaction final : public backend::DeletionSource {
 
   mutable std::mutex mutex_;
   struct Waiter {
-    std::uint64_t after;  // jobs over
+    std::uint64_t after;  // `done` is called when finished_jobs_ reaches this number
     std::function<void()> done;
   };
   std::deque<Job> jobs_ ETCDPP_GUARDED_BY(mutex_);

@@ -12,7 +12,7 @@ enum class Errc {
   kBadRow,          ///< The value of a row in bucket `key` is not a KeyValue, or contradicts the key of the row.
   kRowMissing,      ///< The index has a row that is neither in the buffers nor in the database. Stop the member.
   kNoRevisionLeft,  ///< The store is at kLastRevision and accepts no more changes.
-  kReplaced,        ///< A newer store has replaced the one from which a long read was made. Read again from the start.
+  kReplaced,        ///< The store was replaced during a long read. Read again from the start.
 };
 
 const std::error_category& mvcc_category() noexcept;

@@ -15,10 +15,10 @@
 namespace etcdpp::mvcc {
 
 struct EventLogOptions {
-  /// The limit for events that some hub has not taken yet. When it is exceeded, the oldest are dropped, and that hub
-  /// reads them from the database.
+  /// The largest size of the log. Above it, the oldest events are dropped even if a hub has not taken them yet. That
+  /// hub then reads them from the database.
   std::size_t max_bytes = 64 << 20;
-  /// The limit for events that all hubs have taken. They are kept for watchers that catch up.
+  /// Events that all hubs have taken are kept for watchers that catch up, as long as the log is not larger than this.
   std::size_t history_bytes = 16 << 20;
 };
 
@@ -33,8 +33,8 @@ struct EventLogOptions {
 /// Bound: EventLogOptions. A revision that is larger than max_bytes is not kept at all.
 class EventLog final : public CommitObserver {
  public:
-  /// Is told when there are new events. It should arrange that the owner of the hub calls WatchHub::step() in its own
-  /// thread.
+  /// The log calls a Listener when there are new events. The listener should make the thread that owns the hub call
+  /// WatchHub::step().
   class Listener {
    public:
     virtual ~Listener() = default;
@@ -51,8 +51,8 @@ class EventLog final : public CommitObserver {
     Reader(const Reader&) = delete;
     Reader& operator=(const Reader&) = delete;
 
-    /// Call it with true while the hub has watchers. Only then is the listener called, and are unread events kept for
-    /// this reader.
+    /// Call it with true while the hub has watchers. The log calls the listener and keeps unread events only for an
+    /// active reader.
     void set_active(bool active);
     /// Sets the keys that this reader wants; at first it wants all. While the reader has taken everything, revisions
     /// without a wanted key are skipped: nobody is woken for them, and the next take() begins after them.
@@ -62,7 +62,7 @@ class EventLog final : public CommitObserver {
       std::int64_t taken;
       std::uint64_t epoch;
     };
-    /// Adds one key, or all keys. Revisions after the returned place are not skipped if they contain such a key.
+    /// Adds one key, or all keys, to the wanted ones. No revision after the returned place is skipped if it contains such a key.
     Place want_also(base::BytesView key);
     Place want_all();
 
@@ -106,11 +106,11 @@ class EventLog final : public CommitObserver {
     /// The number of resets.
     std::uint64_t epoch = 0;
   };
-  /// Reads the revisions from `from` to at most `to`. It stops after `max_revisions`, or after `max_bytes` but not
-  /// before one revision. `batch` can be reused.
+  /// Reads the revisions from `from` to at most `to`. It stops when it has reached `max_revisions` or `max_bytes`; the
+  /// last revision may exceed `max_bytes`. `batch` can be reused.
   void read(std::int64_t from, std::int64_t to, std::size_t max_revisions, std::size_t max_bytes, Batch& batch) const;
-  /// Reads the events after those that `reader` has taken before. They then count as taken, and the listener is called
-  /// again for newer ones.
+  /// Reads the revisions from `from` on that `reader` has not taken or skipped yet, and marks them as taken. The
+  /// listener is called again only after the reader has taken everything up to head().
   void take(Reader& reader, std::int64_t from, std::size_t max_revisions, std::size_t max_bytes, Batch& batch);
 
   std::size_t bytes() const;

@@ -16,8 +16,8 @@ namespace etcdpp::mvcc {
 
 /// Computes a CRC-32C over the rows of bucket `key`, in order. docs/formats/key_space.md explains which rows count.
 ///
-/// A row above `revision` does not count. A row at or below `compact_revision` counts only if the keep set contains it
-/// or is empty. A tombstone at exactly `compact_revision` never counts.
+/// A row above `revision` does not count. A row at or below `compact_revision` counts only if the keep set (the rows that
+/// a compaction to `revision` keeps) contains the row or is empty. A tombstone at exactly `compact_revision` never counts.
 class RowHash {
  public:
   RowHash(std::int64_t compact_revision, std::int64_t revision, bool keep_set_empty);

@@ -12,7 +12,7 @@ namespace etcdpp::mvcc {
 
 struct HistoryLimits {
   std::size_t revisions = 4000;
-  std::size_t bytes = 8 << 20;  ///< but at least one revision
+  std::size_t bytes = 8 << 20;  ///< At least one revision is read, even if it is larger.
 };
 
 /// Old revisions, as the store contains them.
@@ -23,8 +23,8 @@ struct History {
   std::int64_t current_revision = 0;
 };
 
-/// Reads the events of the revisions from `from` on, out of the buffers and the database. Watchers that are too far
-/// behind for the event log catch up with them.
+/// Reads the events of the revisions from `from` on, out of the buffers and the database. They are for watchers that
+/// need revisions which the event log no longer has.
 ///
 /// The `watch` thread calls it, for one slice at a time. Threads: any. It takes a View and a database transaction for
 /// the duration of the call.

@@ -8,8 +8,8 @@
 
 namespace etcdpp::mvcc {
 
-/// An approximate set of keys that somebody wants: a Bloom filter with two bits per key in 32 KiB. It contains every
-/// key that was added. With 5,000 keys, it wrongly contains one in seven hundred others; with 50,000 keys, one in ten.
+/// An approximate set of watched keys: a Bloom filter of 32 KiB that sets two bits per key. It contains every key that
+/// was added. The rate of false positives is one in seven hundred with 5,000 keys, and one in ten with 50,000 keys.
 ///
 /// Threads: one owner at a time. Keys cannot be removed; make a new filter instead.
 class KeyFilter {

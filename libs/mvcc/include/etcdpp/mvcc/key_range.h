@@ -4,7 +4,7 @@
 
 namespace etcdpp::mvcc {
 
-/// The keys that a request names: a single key, an interval, or all keys from one on. It does not copy its bytes.
+/// The keys that a request names: a single key, an interval, or all keys from a given key on. It does not copy the keys.
 ///
 /// The API expresses this by (key, range_end). An empty range_end stands for the single key, and "\0" for every key
 /// from `key` on. Anything else is the end of a half-open interval, which is empty if range_end ≤ key.

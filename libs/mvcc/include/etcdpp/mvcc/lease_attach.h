@@ -13,8 +13,8 @@ class LeaseAttach {
  public:
   virtual ~LeaseAttach() = default;
 
-  /// Attaches `key` to `lease`, which is never 0, and detaches it from any other. Returns false if the lease is
-  /// unknown. Apply checks this before, so it can happen only in a restore, which counts such keys.
+  /// Attaches `key` to `lease`, which is never 0, and detaches the key from any other lease. Returns false if the lease
+  /// is unknown. Apply checks the lease first, so only a restore meets unknown leases; it counts their keys.
   virtual bool attach(std::int64_t lease, base::BytesView key) = 0;
   /// Detaches `key` from its lease, if it has one.
   virtual void detach(base::BytesView key) = 0;

@@ -13,7 +13,7 @@ namespace etcdpp::mvcc {
 
 class Pins;
 
-/// Keeps one revision of the history from being compacted, until it is destroyed or the store is replaced.
+/// Keeps one revision of the history from being compacted, until the Pin is destroyed or the store is replaced.
 class Pin {
  public:
   Pin() = default;
@@ -31,7 +31,7 @@ class Pin {
   Pin again() const;
   bool held() const { return pins_ != nullptr; }
   std::int64_t revision() const { return revision_; }
-  /// The store whose revision this is (View::store). RangeReader::check() compares it.
+  /// The number of the store to which the revision belongs (View::store). RangeReader::check() compares it with that of its View.
   std::uint64_t store() const { return store_; }
 
  private:
@@ -42,9 +42,9 @@ class Pin {
   std::uint64_t store_ = 0;
 };
 
-/// Tells the holder of a long pin that a compaction waits for it, so that the holder can hurry or give up.
+/// Tells the holder of a long-lived pin that a compaction waits for the pin, so that the holder can hurry or give up.
 ///
-/// `waits` is called at most once during the life of this object. The mutex of the pins is held meanwhile, so it may
+/// `waits` is called at most once during the life of this object. It runs with the mutex of the pins held, so it may
 /// only post a task. It runs in the thread of the apply loop, or in the constructor if a compaction is already waiting.
 /// It is also called when the store is replaced.
 class PinNotice {
@@ -95,7 +95,7 @@ class Pins {
   void begin_store(std::uint64_t store);
   /// Whether a compaction to `revision` has to wait for a pin. If so, the holders of notices are told.
   bool hold_back(std::int64_t revision);
-  /// `let_go` is called when the last pin is released for which a compaction waits. Set it before there are pins.
+  /// `let_go` is called when the last pin that blocks a compaction is released. Set it before there are pins.
   /// Threads: any.
   void on_let_go(std::function<void()> let_go) { let_go_ = std::move(let_go); }
 
@@ -110,7 +110,7 @@ class Pins {
   mutable std::mutex mutex_;
   std::uint64_t store_ ETCDPP_GUARDED_BY(mutex_) = 0;
   std::map<std::int64_t, std::size_t> held_ ETCDPP_GUARDED_BY(mutex_);
-  std::multimap<std::int64_t, PinNotice*> notices_ ETCDPP_GUARDED_BY(mutex_);  // notices that were not given yet
+  std::multimap<std::int64_t, PinNotice*> notices_ ETCDPP_GUARDED_BY(mutex_);  // those not called yet
   std::int64_t waiting_ ETCDPP_GUARDED_BY(mutex_) = 0;  // the revision of the waiting compaction; 0 if there is none
 };
 

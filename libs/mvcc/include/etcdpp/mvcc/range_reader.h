@@ -23,7 +23,7 @@ struct RangeOptions {
   std::int64_t limit = 0;     ///< The number of rows to return; ≤ 0 means all. Keys beyond it are still counted.
   bool keys_only = false;     ///< Reads only the index; the rows have no bytes.
   bool count_only = false;    ///< Returns no rows.
-  bool counted = true;        ///< Whether `count` and `more` are needed.
+  bool counted = true;        ///< If false, range() does not count the keys beyond the limit.
 };
 
 /// One key of an answer.
@@ -49,14 +49,14 @@ struct RangeAnswer {
   bool more = false;          ///< Whether there are more keys than the limit.
 };
 
-/// A View and a database transaction that began after it. Together they contain every row. It lives for one slice of
-/// reading.
+/// A View and a database transaction that began after the View was taken. Together they contain every row. A
+/// RangeReader lives for one slice of reading.
 ///
-/// A small Range takes one, answers, and releases it. Several small Ranges that arrive together share one. Large
-/// answers use a RangeCursor, with one RangeReader for each slice.
+/// A small Range opens a reader, answers, and releases the reader. Small Ranges that arrive together share one reader.
+/// Large answers use a RangeCursor, with one RangeReader for each slice.
 ///
-/// Threads: one. Ownership: everything that it returns points into it. Within a WriteTxn, it is valid until the next
-/// change.
+/// Threads: one. Ownership: the returned keys and rows are valid as long as the reader is. Within a WriteTxn, the
+/// reader is valid until the next change.
 /// Errors: kCompacted and kFutureRevision; kReplaced for slices of a longer read. kRowMissing, and kCorrupt of the
 /// backend, stop the member.
 class RangeReader {
@@ -66,7 +66,7 @@ class RangeReader {
   static base::Result<RangeReader> open(const Views& views);
 
   const View& view() const { return *view_; }
-  /// Requests for older revisions are refused. It may be newer than that of the View.
+  /// Requests for revisions below this one are refused. It may be newer than the compact revision of the View.
   std::int64_t compact_revision() const { return compact_revision_; }
   /// Whether this reads the store to which `pin` belongs. A long read calls it for each slice. The error is kReplaced:
   /// the revision is no longer protected, and the parts of the answer could contradict each other.
@@ -84,14 +84,14 @@ class RangeReader {
 
   /// The encoded KeyValue of one key at revision `at`, or nothing if it did not exist then.
   base::Result<std::optional<base::BytesView>> get(base::BytesView key, std::int64_t at) const;
-  /// The size of the rows that get() returns together for several keys. Large rows are copied and kept until the reader
-  /// ends.
+  /// The limit for the total size of the rows that one get() of several keys returns. Large rows are copied, and the
+  /// copies are kept until the reader is destroyed.
   static constexpr std::size_t kBytesSideBySide = 1u << 20;
-  /// Reads several keys together, which is faster than one after the other, because their waits for memory overlap. It
+  /// Reads several keys together, which is faster than one after the other, because their cache misses overlap. It
   /// reads the first kKeysSideBySide keys, or fewer if their rows would exceed kBytesSideBySide, but at least one.
   /// Returns how many it has read.
   std::size_t get(std::span<KeyRead> reads) const;
-  /// The bytes of a row from the index. The search is faster if their size is known.
+  /// The bytes of the row whose revision was found in the index. The search is faster if their size is known.
   base::Result<base::BytesView> row(Revision revision, std::size_t expected_size = 0) const;
   /// The database transaction, for iterating over rows instead of keys.
   const backend::ReadTransaction& transaction() const { return transaction_; }
@@ -122,14 +122,14 @@ class RangeReader {
 /// its first row.
 ///
 /// Order: start() with a new RangeReader, then measure() until it returns true, and then next() with one RangeReader
-/// per slice until done(). You can omit measure() if you do not need total_bytes(), and if few keys were created or
-/// deleted since the revision. Between slices, only the pin is held, and the cursor may be moved. Threads: one at a
-/// time. Errors: as for RangeReader. After start(), no compaction removes the revision. If the store is replaced, the
-/// next slice fails with kReplaced. With kOwners, the owner checks its pin for each slice.
+/// per slice until done(). You can omit measure() if you do not need total_bytes(), and if few keys have changed since
+/// the revision. Between slices, only the pin is held, and the cursor may be moved. Threads: one at a time. Errors: as
+/// for RangeReader. With Hold::kPin, no compaction removes the revision after start(). If the store is replaced, the
+/// next slice fails with kReplaced. With Hold::kOwners, the owner must check its own pin for each slice.
 class RangeCursor {
  public:
-  /// kNone: there is no pin. If a compaction comes meanwhile, the next slice fails with kCompacted. kOwners: the owner
-  /// of the cursor holds a pin that covers it.
+  /// kPin: the cursor pins its revision. kNone: there is no pin; if a compaction passes the revision, the next slice
+  /// fails with kCompacted. kOwners: the owner of the cursor holds a pin that protects the revision.
   enum class Hold { kPin, kNone, kOwners };
   RangeCursor(const KeyRange& range, const RangeOptions& options, Hold hold);
 
@@ -138,21 +138,21 @@ class RangeCursor {
   /// Call this instead of start(), with Hold::kOwners. It reads the state before the change `before`, which may be in
   /// the middle of a transaction.
   void start_before(Revision before, const RangeReader& reader);
-  /// The same for an answer that was measured before and has `rows` rows, to read its rows.
+  /// Like start_before(), but for an answer that is already measured and has `rows` rows. Continue with next().
   void start_again(Revision before, std::int64_t rows);
-  /// Counts the keys and adds the sizes of their rows, for at most `budget` keys at a time. Returns true when answer()
-  /// and total_bytes() are known. For an unlimited answer at the current revision, this is so at once.
+  /// Counts the keys and adds the sizes of their rows, for about `budget` keys at a time. Returns true when answer() and
+  /// total_bytes() are known. For an unlimited answer with values at the current revision, the first call returns true.
   base::Result<bool> measure(const RangeReader& reader, std::size_t budget);
   /// The sum of framed_size(row) over the answer.
   std::int64_t total_bytes() const { return total_.framed_bytes; }
 
-  /// Appends the next rows. It stops after `max_rows`, or after `max_bytes` but not before one row.
+  /// Appends the next rows. It stops when it has reached `max_rows` or `max_bytes`; the last row may exceed `max_bytes`.
   base::Result<> next(const RangeReader& reader, std::size_t max_rows, std::size_t max_bytes,
                       std::vector<RangeRow>& rows);
   bool done() const { return left_ == 0; }
   std::int64_t rows_left() const { return left_; }
   const RangeAnswer& answer() const { return answer_; }
-  /// Another pin of the revision, for somebody who continues the read. Only with kPin, and before done().
+  /// Returns another pin of the revision, for a caller that continues the read. Call it only with kPin, and before done().
   Pin pin_again() const { return pin_.again(); }
 
  private:

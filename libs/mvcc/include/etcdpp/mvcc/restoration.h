@@ -16,8 +16,8 @@ namespace etcdpp::mvcc {
 
 class RestoreBatch;
 
-/// Builds the key index from the rows of a database. It receives the rows of bucket `key` once and in order, and ends
-/// in Store::restore().
+/// Builds the key index from the rows of a database. Pass each row of bucket `key` to add(), in order, call end(), and
+/// then give the object to Store::restore().
 ///
 /// Rows gather in batches, which are sorted by key and merged into the index. With a Worker, this happens in a second
 /// thread while the caller reads the next rows. Without one, the caller's thread does it, with the same result.
@@ -30,7 +30,7 @@ class Restoration {
   ~Restoration();
 
   base::Result<> add(base::BytesView row_key, base::BytesView value);
-  /// There are no more rows. The last batch may still be on its way into the index.
+  /// Call it after the last row. The worker may still be merging the last batch into the index when this returns.
   void end();
   /// Returns the index of all rows. Call it once, after end().
   TreeIndex take_index();

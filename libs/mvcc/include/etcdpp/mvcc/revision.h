@@ -24,7 +24,7 @@ struct Revision {
 /// negative, and no start could read its rows.
 inline constexpr std::int64_t kLastRevision = std::numeric_limits<std::int64_t>::max() - 1;
 
-/// The first change that may follow main revision `main`. The state before it is the state after all changes of `main`.
+/// The first possible revision after main revision `main`. To read the state after all changes of `main`, read before this one.
 constexpr Revision behind(std::int64_t main) { return {main + 1, 0}; }
 
 /// Identity of a row of bucket `key`: the change, and whether it removed the key.

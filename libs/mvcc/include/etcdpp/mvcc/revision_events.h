@@ -33,7 +33,7 @@ class RevisionEvents {
   Event operator[](std::size_t i) const;
   /// The memory that it takes.
   std::size_t memory_bytes() const { return block_.size(); }
-  /// The memory to which its events refer. Hold it to keep a single event.
+  /// The memory to which the events point. Keep a copy of this reference to keep an Event valid.
   const base::SharedBytes& memory() const { return block_; }
 
  private:
@@ -53,7 +53,7 @@ class RevisionEvents {
   base::SharedBytes block_;  // the header, the positions of the events, and their bytes
 };
 
-/// Collects the changes of one revision, in the order of their subs.
+/// Collects the changes of one revision, in the order of their sub revisions.
 class RevisionEventsBuilder {
  public:
   /// `key_value` is the encoded mvccpb.KeyValue of the event. Its first field is the key.

@@ -34,15 +34,15 @@ namespace etcdpp::mvcc {
 ///     store.step_compaction();
 ///     store.publish(applied_index);
 ///
-/// Readers see nothing of it before the first publish(), which also replaces the store that has published there before
-/// (see Views). Until then, another thread may build it.
+/// Readers see nothing of a new store before its first publish(). That call also replaces any store that has published
+/// to the same Views before. Until then, another thread may build the store.
 ///
-/// Threads: that of the apply loop, except for views() and compaction(), which say so themselves. Ownership: `views` must
-/// outlive the store; readers may outlive it.
-/// Durability: the rows and marks go into the buffer of the backend, together with their log entry. Call publish()
-/// after each reported commit as well, so that the newest View no longer holds the committed buffer and its memory is
-/// released.
-/// Errors: kCompacted and kFutureRevision for a request. restore() refuses a damaged database by name.
+/// Threads: only the apply loop, except for views() and compaction(), whose classes have their own rules. Ownership:
+/// `views` must outlive the store; readers may outlive the store.
+/// Durability: rows and the scheduled compact revision go into the buffer of the backend, together with the index of
+/// their log entry. Call publish() after each reported commit as well, so that the newest View no longer holds the
+/// committed buffer and the buffer's memory is released.
+/// Errors: kCompacted and kFutureRevision for a request. restore() refuses a damaged database, and its error names the damage.
 class Store {
  public:
   struct Restored {
@@ -79,7 +79,7 @@ class Store {
   /// A reader of the applied state, including unpublished entries and an open transaction. It is valid until the next
   /// change. This waits while there are too many readers.
   base::Result<RangeReader> applied_reader() const { return reader_at(revision_); }
-  /// The index of that state, without opening the database.
+  /// The key index of the applied state. It needs no database transaction.
   IndexRoot applied_index() const { return index_->current(); }
   /// Checks the revision of a request against the applied state. A revision ≤ 0 means the current one.
   base::Result<std::int64_t> resolve(std::int64_t requested) const;
@@ -104,7 +104,7 @@ class Store {
 
   std::int64_t revision_ = 1;
   std::int64_t compact_revision_ = -1;
-  const std::shared_ptr<TreeIndex> index_;  // readers may need it for longer
+  const std::shared_ptr<TreeIndex> index_;  // shared, because readers may outlive the store
   Compaction compaction_;
   base::Bytes scratch_;  // an encoded tombstone event
 };

@@ -63,19 +63,19 @@ class IndexRoot {
 
   /// The key at revision `at`, or nothing if it did not exist then. O(log n).
   std::optional<KeyState> get(base::BytesView key, std::int64_t at) const;
-  /// Looks up several keys together, which is faster than one after the other, because their waits for memory overlap.
+  /// Looks up several keys together, which is faster than one after the other, because their cache misses overlap.
   void get(std::span<KeyLookup> lookups) const;
 
   /// The number of keys in `range` at revision `at`. O(log n + subtrees in which a key was created or deleted after
   /// `at`).
   std::int64_t count(const KeyRange& range, std::int64_t at) const;
 
-  /// Also the size of their rows. O(log n + subtrees in which a key was modified after `at`).
+  /// Like count(), but also returns the size of the rows. O(log n + subtrees in which a key was modified after `at`).
   RangeSize size(const KeyRange& range, std::int64_t at) const;
 
-  /// These functions do both in slices. They also work for the state in the middle of a transaction, before its change
-  /// `before`. They add about `budget` keys and subtrees to `sum`. They return true at the end of the range. Otherwise,
-  /// `next` is the key with which to continue, under this root or a later one.
+  /// These functions compute count() and size() in slices, for the state before the change `before`, which may be in
+  /// the middle of a transaction. Each call adds about `budget` keys and subtrees to `sum`, and returns true at the end
+  /// of the range. Otherwise, `next` is the key with which to continue, under this root or a later one.
   bool add_count(const KeyRange& range, Revision before, std::size_t budget, std::int64_t& sum, base::Bytes& next) const;
   bool add_size(const KeyRange& range, Revision before, std::size_t budget, RangeSize& sum, base::Bytes& next) const;
 
@@ -109,9 +109,9 @@ class IndexRoot {
 class IndexCursor {
  public:
   IndexCursor(const IndexRoot& root, const KeyRange& range, std::int64_t at) : IndexCursor(root, range, behind(at)) {}
-  /// Iterates over the keys before the change `before` of a transaction.
+  /// Iterates over the keys that existed before the change `before`, which may be in the middle of a transaction.
   IndexCursor(const IndexRoot& root, const KeyRange& range, Revision before);
-  /// From here on, keys may be skipped that were not modified at main revision `since` or later.
+  /// Allows the cursor to skip, from now on, keys whose last change is older than main revision `since`.
   void may_skip_older_than(std::int64_t since) { since_ = since; }
   /// Sets `out` to the next key. Returns false at the end of the range or of the slice.
   bool next(KeyState& out);
@@ -155,10 +155,10 @@ class IndexCursor {
 /// Threads: only the apply loop; roots may be read anywhere. It uses no clock, lock or I/O.
 /// Ownership: nodes that were created since the last publish() are changed in place. Older ones are copied. The
 /// replaced nodes become garbage. The caller returns them with reclaim() when no View needs them any more. Each inner
-/// node stores facts about the keys below it: the number and the size of the existing ones, the newest creation or
-/// deletion, the newest modification, and the number of rows that a compaction might delete. After a compaction, these
-/// may be too high. A search then takes longer, but its result is still right. etcd: treeIndex and keyIndex, with the
-/// same rules for generations and compaction (docs/formats/key_space.md).
+/// node stores a summary of the keys below it: the number and the size of the existing ones, the revisions of the
+/// newest creation or deletion and of the newest modification, and the number of rows that a compaction might delete.
+/// After a compaction, the two revisions may be too high. A search then takes longer, but its result is still right.
+/// etcd: treeIndex and keyIndex, with the same rules for generations and compaction (docs/formats/key_space.md).
 class TreeIndex {
  public:
   /// Memory to which older roots may still refer.
@@ -225,24 +225,24 @@ class TreeIndex {
     std::uint32_t row_bytes = 0;
     bool tombstone = false;
   };
-  /// The key of such a row, and which row it is.
+  /// The key of a RestoredRow. `row` is the position of that row in the argument `rows` of restore().
   struct RestoredKey {
     const char* key;
     std::uint32_t key_size;
     std::uint32_t row;
     base::BytesView view() const { return {key, key_size}; }
   };
-  /// Adds rows of a database. They are sorted by key, and those of one key by revision, and are newer than everything
-  /// that the index has of the key. An unknown key takes its first facts from its first row. A tombstone of an unknown
-  /// key begins a generation of unknown creation; a tombstone of a deleted key is ignored, as in etcd. Each node is
-  /// rebuilt once per call, not once per key.
+  /// Adds rows of a database. `keys` must be sorted by key and then by revision, and each row must be newer than all
+  /// changes of its key in the index. An unknown key takes its create revision and version from its first row. A
+  /// tombstone of an unknown key begins a generation with create revision 0; a tombstone of a deleted key is ignored,
+  /// as in etcd. Each node is rebuilt once per call, not once per key.
   void restore(std::span<const RestoredKey> keys, const RestoredRow* rows);
   void restore(base::BytesView key, const RestoredRow& row) {
     const RestoredKey one{key.data(), static_cast<std::uint32_t>(key.size()), 0};
     restore({&one, 1}, &row);
   }
 
-  /// Compacts the keys from `resume` on to `revision`, until about `budget` keys with a history have been visited.
+  /// Compacts to `revision`, beginning at the key `resume`, until about `budget` keys with a history have been visited.
   /// Returns true when all are done. Otherwise, `resume` is where the next call continues. Between two calls, keys may
   /// get changes that are newer than `revision`.
   bool compact(std::int64_t revision, base::Bytes& resume, std::size_t budget);
@@ -253,7 +253,7 @@ class TreeIndex {
     Garbage garbage;
   };
   Published publish();
-  /// Releases memory. No root may be in use that is older than the publish() which returned it.
+  /// Releases `garbage`. All roots from before the publish() that returned this garbage must be out of use.
   ///
   /// The garbage of a very large batch is released in slices, one in each of the next calls, because the caller may be a thread that
   /// clients wait for. At most one batch is postponed in this way.

@@ -79,7 +79,7 @@ class Views {
   Views() = default;
   Views(const Views&) = delete;
   Views& operator=(const Views&) = delete;
-  /// There are no more readers.
+  /// All readers must have released their Views.
   ~Views();
 
   /// The newest View. There is one as soon as a store has published.
@@ -90,7 +90,7 @@ class Views {
   /// The revision of the newest View.
   std::int64_t revision() const;
   std::uint64_t applied_index() const { return applied_index_.load(std::memory_order_acquire); }
-  /// Whether a newer store has published since `view`. Read it after compact_revision().
+  /// Whether a newer store has published since `view`. Call it after compact_revision().
   bool replaced(const View& view) const { return view.store < store_.load(std::memory_order_relaxed); }
 
   Pins& pins() const { return pins_; }
@@ -117,8 +117,8 @@ class Views {
   std::size_t held() const;
   /// Whether there are still readers of a store that was replaced. Call reclaim() from time to time until it is false.
   bool holds_replaced() const { return published_.size() > 1; }
-  /// `discard` gets the index of a replaced store, or a very large write buffer, after its last reader. To free one
-  /// takes up to a second, so this should happen in a thread that may be slow. Without it, the apply loop does it.
+  /// `discard` gets the index of a replaced store, or a very large write buffer, when its last reader has finished. Freeing
+  /// one takes up to a second, so `discard` should pass it to a background thread. Without `discard`, the apply loop frees it.
   void discard_with(std::function<void(std::shared_ptr<const void>)> discard) { discard_ = std::move(discard); }
 
  private:

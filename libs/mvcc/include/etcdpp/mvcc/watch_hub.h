@@ -38,7 +38,7 @@ struct WatchCreate {
   bool fragment = false;
 };
 
-/// An event of a response. Many watchers share its bytes. A sink may keep the two owners instead of copying the bytes.
+/// An event of a response. Many watchers share its bytes. A sink may keep the two SharedBytes instead of copying the bytes.
 struct WatchEvent {
   base::BytesView encoded;  ///< mvccpb.Event without prev_kv
   base::BytesView prev_kv;  ///< the encoded mvccpb.KeyValue for prev_kv; empty if there is none
@@ -63,11 +63,11 @@ struct WatchDelivery {
 class WatchSink {
  public:
   virtual ~WatchSink() = default;
-  /// The size of the events that it can take now. It is 0 if so much waits for the client that its watchers should fall
-  /// behind. When there is room again, the owner of the sink calls WatchHub::on_room().
+  /// How many bytes of events the sink can take now. It is 0 if too much data waits for the client; the stream's
+  /// watchers then fall behind. When there is room again, the owner of the sink calls WatchHub::on_room().
   virtual std::size_t room() const = 0;
   bool has_room() const { return room() != 0; }
-  /// Takes a response. They arrive in order. A response is larger than room() only if it consists of a single revision.
+  /// Takes the next response. Its events may exceed room() by their last revision and by their prev_kv, which the hub does not count.
   /// Responses to requests of the client are sent even without room. The function must not call the hub.
   virtual void send(const WatchDelivery& delivery) = 0;
 };
@@ -76,8 +76,8 @@ class WatchSink {
 struct HistoryBatch {
   std::uint64_t ticket = 0;
   std::vector<RevisionEvents> revisions;
-  /// `revisions` contains everything from the wanted revision up to this one. If it is below the wanted one, nothing
-  /// could be read because of a compaction, and the hub checks again.
+  /// `revisions` contains everything from the requested revision up to this one. A value below the requested revision
+  /// means that a compaction prevented the read; the hub then checks the compact revision again.
   std::int64_t covered_to = 0;
   /// The revision of the store when this was read.
   std::int64_t current_revision = 0;
@@ -106,8 +106,8 @@ struct WatchHubOptions {
   // One round reads at most this many revisions from the log, for at most this many watchers that catch up together.
   std::size_t revisions_per_round = 4000;
   std::size_t watchers_per_round = 512;
-  // A match is an event that a watcher receives. A pass over the revisions ends after the revision in which it reaches
-  // the first limit, which is about a millisecond of work. The second limit decides how many watchers can receive a
+  // A match is one event for one watcher. A pass over the revisions ends after the revision in which it reaches
+  // matches_per_pass, which is about a millisecond of work. matches_per_revision limits how many watchers can receive a
   // large revision together.
   std::size_t matches_per_pass = 100'000;
   std::size_t matches_per_revision = 2'000'000;
@@ -122,7 +122,7 @@ struct WatchHubOptions {
 ///
 /// A watcher is in one of three states:
 ///
-///  - Synced: it has received everything up to the cursor, which all synced watchers share.
+///  - Synced: it has received everything up to the cursor, which is the hub's position in the event log.
 ///  - Lagging: its next revision is before the cursor. It started in the past, or its stream had no room for an event.
 ///  - Parked: it is lagging, and its stream still has no room. Only its next revision is kept. etcd calls it a victim.
 ///
@@ -161,8 +161,8 @@ class WatchHub {
   void reject(Stream& stream, std::string_view reason);
   /// Answers with `canceled`, also for a watcher that a compaction has already canceled. An unknown id gets no answer.
   void cancel(Stream& stream, WatchId id);
-  /// Answers with the id −1 if all watchers of the stream are synced and have reached their start revision. Otherwise
-  /// there is no answer.
+  /// Answers with the id −1 if the stream has watchers, and all of them are synced and have reached their start
+  /// revision. Otherwise there is no answer.
   void request_progress(Stream& stream);
 
   /// The sink of the stream has room again.
@@ -197,7 +197,7 @@ class WatchHub {
   bool settled(const Watcher& watcher) const;
 
   bool advance();
-  /// Sends the first of these revisions to the synced watchers, and returns their number.
+  /// Sends one or more revisions from the front of `revisions` to the synced watchers, and returns how many.
   std::size_t deliver_to_synced(std::span<const RevisionEvents> revisions);
   void catch_up();
   void feed(std::vector<Watcher*>& group, std::span<const RevisionEvents> revisions, std::int64_t covered_to, std::int64_t header);

@@ -15,7 +15,7 @@ namespace etcdpp::mvcc {
 /// Finds the watchers that want a key: watchers of a single key through a hash table, those of ranges through an
 /// interval tree.
 ///
-/// Its entries are pointers of the caller, which it never follows. Equal ranges share a node, so a lookup costs the
+/// The entries are opaque pointers, which the set never dereferences. Equal ranges share a node, so a lookup costs the
 /// same with ten thousand watchers of one prefix as with one.
 /// Threads: one owner. The shape of the tree depends only on the calls and on the seed. It is a treap, so clients that
 /// choose their ranges cannot make it deep without knowing the seed.

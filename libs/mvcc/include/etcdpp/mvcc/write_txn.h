@@ -13,8 +13,8 @@ namespace etcdpp::mvcc {
 
 class Store;
 
-/// One write transaction. All of its changes have the same main revision, and their subs count from 0 in the order of
-/// execution.
+/// One write transaction. All of its changes have the same main revision, and their sub revisions count from 0 in the
+/// order of execution.
 ///
 /// Apply creates one for each entry that writes; the nested operations of a Txn share it. It calls put() and
 /// delete_range(), and then end(). Reads of the store in between see the changes. A transaction without changes takes
@@ -29,15 +29,15 @@ class WriteTxn {
   /// end() must have been called.
   ~WriteTxn();
 
-  /// The revision for the response of this transaction: the next one, as soon as something has changed.
+  /// The revision for the response of this transaction: begin_revision(), plus one if the transaction has changed anything.
   std::int64_t revision() const;
   /// The revision before this transaction.
   std::int64_t begin_revision() const { return begin_; }
   std::int64_t changes() const { return changes_; }
-  /// The revision of the next change. The state before it is the present state, even after the transaction has ended.
+  /// The revision of the next change. A read before this revision sees the state as it is now, even after the transaction has ended.
   Revision next_change() const { return {begin_ + 1, changes_}; }
 
-  /// Writes `key` and attaches it to `lease` instead of the one that it had. 0 means no lease.
+  /// Writes `key` and attaches it to `lease` instead of its previous lease. 0 means no lease.
   void put(base::BytesView key, base::BytesView value, std::int64_t lease);
   /// Deletes all existing keys in `range`, in the order of the keys, and returns their number.
   std::int64_t delete_range(const KeyRange& range);

@@ -4,7 +4,7 @@
 
 namespace etcdpp::net {
 
-/// Errors before a connection exists. Later errors are told to the peer in its protocol. Failed system calls (address
+/// Errors before a connection exists. Later errors are reported to the peer in its protocol. Failed system calls (address
 /// in use, no permission) are errors of std::generic_category, with the address as context.
 enum class Errc {
   kBadUrl = 1,        // the URL is not http://ip:port, https://ip:port, unix://path or unixs://path

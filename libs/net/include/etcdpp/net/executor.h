@@ -18,7 +18,7 @@ class Executor {
   virtual void post(Task task) = 0;
   /// Whether the caller is in the owning thread.
   virtual bool is_current() const = 0;
-  /// The monotonic time. It is read once per turn of the loop, so it may be a little late.
+  /// The monotonic time. It is read once per turn of the loop, so it may lag a little behind the clock.
   virtual base::Instant now() const = 0;
 };
 

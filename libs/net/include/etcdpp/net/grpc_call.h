@@ -38,11 +38,11 @@ class MessageProducer {
   virtual ~MessageProducer() = default;
   /// Writes at most `room` bytes to `out`, and returns their number. 0 means that nothing is ready. Call
   /// GrpcCall::resume_producer when there is something; produce() is then called again. An error ends the call as
-  /// GrpcCall::abort() does, because the announced length can no longer be kept.
+  /// GrpcCall::abort() does, because the message can no longer reach its announced length.
   ///
-  /// This runs in the call's thread, in the write phase. It must not call functions of the call.
+  /// This runs in the call's thread, in the write phase. It must not use any function of the GrpcCall.
   virtual std::expected<std::size_t, Status> produce(char* out, std::size_t room) = 0;
-  /// The memory that it holds until the client takes more.
+  /// The bytes of memory that the producer holds while it waits for the client to read.
   virtual std::size_t held_bytes() const { return 64 * 1024; }
 };
 
@@ -53,7 +53,7 @@ class MessageProducer {
 /// can answer many calls, and all these answers leave with one write per connection at the end of the turn.
 ///
 /// A cancelled call remains valid until the last CallRef is gone, and everything that is sent to it is discarded. So a
-/// handler can ignore the cancellation, but it can also ask for it (set_on_cancelled(), cancelled()).
+/// handler can ignore the cancellation, or find out about it with set_on_cancelled() or cancelled().
 ///
 /// Order: any number of send_*() calls, and then one finish(). The messages of a call keep their order. The headers are
 /// sent with the first message. If nothing was sent before finish(), the response is trailers-only.
@@ -87,7 +87,7 @@ class GrpcCall {
   /// Sends one message, which consists of `head` and then the parts of `tail`. Other calls may share these parts, which
   /// are not copied.
   virtual void send_message(std::string head, std::vector<SharedPiece> tail) = 0;
-  /// Sends one message of exactly `length` bytes (at most 2^32 - 1). `producer` produces it while the client takes it.
+  /// Sends one message of exactly `length` bytes (at most 2^32 - 1). `producer` writes the bytes as the client reads them.
   virtual void send_large(std::uint64_t length, std::unique_ptr<MessageProducer> producer) = 0;
   /// Call this when a producer that has returned 0 has more bytes.
   virtual void resume_producer() = 0;
@@ -96,8 +96,8 @@ class GrpcCall {
   void finish(const Status& status) { finish(status.code, status.message); }
   /// Ends the call at once, even after finish(). Everything that the client has not taken yet is dropped, even in the
   /// middle of a message, and the client gets `status`. Trailers do not need flow-control window, so even a client that
-  /// reads nothing gets them. This destroys the producer of a large message, which may be the caller. Do not call it
-  /// within produce().
+  /// reads nothing gets them. abort() destroys the producer of a large message, even if that producer is the caller. Do
+  /// not call abort() within produce().
   virtual void abort(Status status) = 0;
   /// Sends the complete response of a successful unary call.
   void reply(std::string message) {
@@ -143,9 +143,9 @@ class GrpcCall {
   std::uint32_t references_ = 0;  // only in the call's thread
 };
 
-/// Keeps the object of a call alive. You can move it to any thread, and destroy it in any thread, which then asks the
-/// call's thread to do the work. Only use it in the call's thread, and create others there with GrpcCall::ref(). All
-/// references must be gone before the I/O threads are destroyed.
+/// Keeps a GrpcCall alive. You can move a CallRef to any thread and destroy it there; the destructor then posts the
+/// release to the call's thread. Dereference it, and create further references with GrpcCall::ref(), only in the call's
+/// thread. All references must be gone before the I/O threads are destroyed.
 class CallRef {
  public:
   CallRef() = default;
@@ -174,7 +174,7 @@ inline CallRef GrpcCall::ref() { return CallRef(*this); }
 class GrpcStream {
  public:
   virtual ~GrpcStream() = default;
-  /// Called with each complete message. The bytes are valid only during the call.
+  /// Called with each complete message. The bytes are valid only until this function returns.
   virtual void on_message(std::string_view message) = 0;
   /// The client sends no more messages. The call stays open until finish().
   virtual void on_half_close() {}

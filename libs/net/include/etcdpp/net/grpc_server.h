@@ -20,7 +20,7 @@ enum class MethodKind { kUnary, kServerStream, kBidiStream };
 /// The value of the metrics label grpc_type: "unary", "server_stream" or "bidi_stream".
 std::string_view method_kind_name(MethodKind kind);
 
-/// Answers a unary or server-streaming call. `message` is valid only during this call, because it is usually in the
+/// Answers a unary or server-streaming call. `message` is valid only until the handler returns, because it is usually in the
 /// read buffer of the socket. Decode or copy what you keep.
 using UnaryHandler = std::function<void(CallRef call, std::string_view message)>;
 using StreamFactory = std::function<std::unique_ptr<GrpcStream>(GrpcCall& call)>;

@@ -17,7 +17,7 @@ namespace etcdpp::net {
 
 using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
 
-/// A request with its complete body. It came over HTTP/1.1, or over HTTP/2 with another content-type than those of gRPC.
+/// A request with its complete body. It came over HTTP/1.1, or over HTTP/2 with a content-type that is not gRPC's.
 /// The case of header names does not matter. Over HTTP/2, the header "host" has the value of ":authority".
 struct HttpRequest {
   std::string method;   // "GET"
@@ -50,7 +50,7 @@ struct HttpResponse {
 /// for a response of unknown length.
 ///
 /// In the daemon, an exchange belongs to an HTTP/1.x connection or to an HTTP/2 stream. The handlers see no difference.
-/// If a client takes nothing of its response for the write_timeout of the Limits, the connection or the stream ends.
+/// If a client reads nothing of its response for Limits::write_timeout, the connection or the stream ends.
 ///
 /// Threads: you can move it to any thread together with the work, but use it only in the thread of executor(). If it is
 /// destroyed without an answer, the client gets status 500. If the client has gone, everything that is sent is
@@ -59,8 +59,8 @@ class HttpExchange {
  public:
   virtual ~HttpExchange() = default;
   virtual const HttpRequest& request() const = 0;
-  /// Returns the request, and frees its memory here, which is not needed during a long answer. request() may then be
-  /// empty.
+  /// Moves the request out of the exchange, so that the exchange does not hold its memory during a long answer.
+  /// Afterwards, request() may be empty.
   virtual HttpRequest take_request() { return request(); }
   virtual Executor& executor() const = 0;
   virtual void respond(HttpResponse response) = 0;
@@ -90,8 +90,8 @@ using HttpExchangePtr = std::unique_ptr<HttpExchange, HttpExchangeRelease>;
 
 using HttpHandler = std::function<void(HttpExchangePtr exchange)>;
 
-/// Takes the body of a request in pieces, because it is too large for the memory. All functions run in the thread of the
-/// exchange. It is destroyed at the end, or when the client has gone.
+/// Receives in pieces a request body that is too large to keep in memory. All functions run in the thread of the
+/// exchange. The object is destroyed when the body ends, or when the client has gone.
 class HttpUpload {
  public:
   virtual ~HttpUpload() = default;
@@ -101,8 +101,8 @@ class HttpUpload {
   /// The body is complete.
   virtual void on_end() = 0;
 };
-/// Begins an upload. The exchange, whose request has no body, can be answered at any time. If that is before the end of the
-/// body, the rest is dropped, and the connection ends. If the handler returns null, the same happens, and it must answer.
+/// Begins an upload. The exchange's request has no body. The handler may answer at any time. If it answers before the body ends,
+/// or returns null, the rest of the body is dropped and the connection ends. A handler that returns null must still answer.
 using HttpUploadHandler = std::function<std::unique_ptr<HttpUpload>(HttpExchangePtr exchange)>;
 /// Checks a request before its handler runs. If it returns a response, that ends the request.
 using HttpInterceptor = std::function<std::optional<HttpResponse>(const HttpRequest& request)>;
@@ -116,19 +116,19 @@ using HttpHeaderSource = std::function<HttpHeaders(const HttpRequest& request)>;
 class HttpServer {
  public:
   void handle(std::string path, HttpHandler handler);
-  /// The same for requests whose body may be of any size. They go before other handlers of the path, but only over HTTP/1.1.
+  /// Registers a handler for bodies of any size. It works only over HTTP/1.1, where it takes precedence over other handlers of the path.
   void handle_upload(std::string path, HttpUploadHandler handler);
   /// These headers come before those of the handlers, also for 404 and for responses of the interceptor.
   void set_common_headers(HttpHeaderSource source) { common_headers_ = std::move(source); }
   HttpHeaders common_headers(const HttpRequest& request) const { return common_headers_ ? common_headers_(request) : HttpHeaders(); }
   /// The interceptor runs before every handler, and also for unknown paths.
   void set_interceptor(HttpInterceptor interceptor) { interceptor_ = std::move(interceptor); }
-  /// Lets the interceptor or the handler of the path answer. The protocols call this.
+  /// Passes the request to the interceptor, and then to the handler of its path. The HTTP/1.1 and HTTP/2 code calls this.
   void answer(HttpExchangePtr exchange) const;
   bool takes_uploads() const { return !uploads_.empty(); }
   /// The handler for uploads to this path, or null.
   const HttpUploadHandler* find_upload(std::string_view path) const;
-  /// Lets the interceptor or this handler begin. The result is null if the request has been answered.
+  /// Passes an upload to the interceptor, and then to `handler`. The result is null if either of them refuses the upload.
   std::unique_ptr<HttpUpload> begin_upload(const HttpUploadHandler& handler, HttpExchangePtr exchange) const;
 
  private:

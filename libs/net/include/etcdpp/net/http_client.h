@@ -13,9 +13,9 @@
 
 namespace etcdpp::net {
 
-/// Times of outgoing connections. A time of 0 means without limit.
+/// The timeouts of outgoing connections. 0 means no limit.
 struct ClientTimeouts {
-  /// For the lookup of the name and the connection together.
+  /// The longest time for looking up the host name and connecting, taken together.
   base::Duration connect = std::chrono::seconds(2);
   /// The longest time without any byte of the response. It begins when the request has been sent as a whole, and does not run
   /// while reading is paused.
@@ -34,19 +34,19 @@ struct OutgoingRequest {
   std::vector<SharedPiece> shared{};
   /// The body is sent in chunks by HttpClientCall::write(), and has no length.
   bool streamed = false;
-  /// The server must not get the request twice. It may then fail because of a kept connection that the server has just closed.
+  /// If set, the request is never sent twice. It may then fail because the server has just closed an idle connection.
   bool once = false;
   ClientTimeouts timeouts{};
 };
 
-/// Gets the response to a request. All functions run in the thread of the client, and never during HttpClient::send(). One of
-/// on_end() and on_failed() is the last one. The call may be destroyed within any of them.
+/// Gets the response to a request. All functions run in the thread of the client, and never during HttpClient::send().
+/// The last one to run is on_end() or on_failed(). Any of them may destroy the HttpClientCall.
 class HttpClientHandler {
  public:
   virtual ~HttpClientHandler() = default;
   /// The head of the response. A response may come before the request has been sent as a whole.
   virtual void on_head(unsigned status, const HttpHeaders& headers) = 0;
-  /// The next bytes of the body, which may never end. They are valid only during the call.
+  /// The next bytes of the body, which may be endless. They are valid only until this function returns.
   virtual void on_body(std::string_view bytes) = 0;
   virtual void on_end() = 0;
   /// The connection could not be made, was lost, or was too slow, or the response is malformed. `why` is for a log line:
@@ -56,33 +56,33 @@ class HttpClientHandler {
   virtual void on_writable() {}
 };
 
-/// A request on its way. If it is destroyed before the end, the connection is closed, and the handler is not called any
-/// more. Threads: that of the client.
+/// A request in progress. If it is destroyed before the response ends, the connection is closed, and the handler is not
+/// called any more. Threads: only the thread of the HttpClient.
 class HttpClientCall {
  public:
   virtual ~HttpClientCall() = default;
-  /// These functions send a streamed body. They can be called at once after send(). What is written in one turn of the thread
-  /// leaves together.
+  /// These functions send a streamed body. They can be called right after send(). All bytes that are written in one
+  /// turn of the thread are sent together.
   virtual void write(std::string_view bytes) = 0;
   virtual void write(SharedPiece piece) = 0;
   virtual void end() = 0;
-  /// What was written, and has not been accepted by the socket. To limit the memory, write more only while this is small, and
-  /// continue at on_writable().
+  /// The number of written bytes that the socket has not accepted yet. To limit the memory, write more only while this
+  /// is small, and continue at on_writable().
   virtual std::size_t pending_bytes() const = 0;
   /// While this is true, no more bytes of the response are read.
   virtual void pause_reading(bool paused) = 0;
 };
 
 /// Sends HTTP/1.1 requests to other servers, in one I/O thread. Connections are kept for the next request to the same address,
-/// unless the server says otherwise. IoThread::pause_reading() does not concern them.
+/// unless the server says otherwise. IoThread::pause_reading() does not affect these connections.
 ///
 /// The server may close a kept connection at any time, also while the next request is on its way. If nothing of a response has
 /// come then, the request is sent once more, over a new connection. So the server may get it twice, unless OutgoingRequest::once is
 /// set. A streamed request always has a new connection.
 ///
-/// Threads: everything in `thread`. Only the constructor and the destructors may also run while the thread does not. Ownership:
-/// the handler must outlive the call, the client all calls, and the thread the client. Limit: kMostIdle connections are kept for
-/// each address, for kIdleTime.
+/// Threads: call everything in `thread`. The constructor and the destructors may also be called while that thread is
+/// not running. Ownership: a handler must outlive its call, the client must outlive all calls, and the thread must
+/// outlive the client. Limit: at most kMostIdle idle connections are kept for each address, each for kIdleTime.
 class HttpClient {
  public:
   /// What on_failed() gets if nobody listens at the address.
@@ -94,8 +94,8 @@ class HttpClient {
   explicit HttpClient(IoThread& thread);
   ~HttpClient();
 
-  /// `url` is "http://host:port" or "unix://path". The host may be a name, which is looked up without blocking the thread. A bad URL or header
-  /// is told to on_failed(), too.
+  /// `url` is "http://host:port" or "unix://path". The host may be a name, which is looked up without blocking the
+  /// thread. A bad URL or header is reported through on_failed(), like any other error.
   std::unique_ptr<HttpClientCall> send(const std::string& url, OutgoingRequest request, HttpClientHandler& handler);
 
  private:

@@ -70,19 +70,19 @@ class IoThread final : public Executor {
   /// Destroys `object` at the end of this turn, when no event can refer to it any more.
   void retire(std::unique_ptr<FdHandler> object) { retired_.push_back(std::move(object)); }
 
-  /// Stops reading from the sockets of this thread. The server does this while the raft inbox is full. The windows of
-  /// HTTP/2 and TCP then close, and clients wait. Writing, timers and tasks continue. Calls are counted: reading
-  /// resumes after as many calls of resume_reading(). Only in this thread.
+  /// Stops reading from the sockets of this thread. The server does this while the raft inbox is a quarter full or
+  /// more. The windows of HTTP/2 and TCP then close, and clients wait. Writing, timers and tasks continue. Pauses nest:
+  /// each pause_reading() needs its own resume_reading(). Call both only in this thread.
   void pause_reading();
   void resume_reading();
   bool reading_paused() const { return paused_ != 0; }
   void on_pause_change(std::function<void(bool paused)> listener) { pause_listeners_.push_back(std::move(listener)); }
 
-  /// Runs one turn, which sleeps for at most `max_wait`. The thread calls this in a loop, and tests and the simulator
-  /// call it directly.
+  /// Runs one turn, which sleeps for at most `max_wait`. The thread calls this in a loop, and tests can call it
+  /// directly.
   void step(base::Duration max_wait);
 
-  /// An object that exists once per type and as long as the thread. It is created when this thread uses it first. The
+  /// Returns this thread's only object of type T. It is created on first use, and lives as long as the thread. The
   /// protocols keep their pools and buffers here.
   template <typename T>
   T& local() {
@@ -122,7 +122,7 @@ class IoThread final : public Executor {
   std::vector<std::shared_ptr<void>> locals_;
 };
 
-/// Several I/O threads, which share the connections of a listener. Their names are io-0, io-1, and so on, or begin differently.
+/// Several I/O threads, which share the connections of a listener. They are named after `name`: io-0, io-1, and so on.
 ///
 /// Ownership: they outlive all listeners, connections and calls. Stop the listeners first. stop() ends the loops after
 /// the tasks that were already posted.
@@ -131,7 +131,7 @@ class IoThreads {
   explicit IoThreads(unsigned count, const base::Clock& clock, std::string name = "io");
   ~IoThreads();
 
-  /// Starts the threads. Hooks that were registered before run from the first turn on.
+  /// Starts the threads. Hooks that are already registered run from the first turn on.
   void start();
   /// Returns when all loops have ended. It can be called again.
   void stop();

@@ -17,7 +17,7 @@ struct Limits {
   std::size_t max_calls_per_connection = 100'000;       // * open calls; above: REFUSED_STREAM
   std::size_t max_calls_per_thread = 200'000;           // * the same for all connections of an I/O thread
   std::size_t max_header_list = 64 * 1024;              // * decoded request headers; above: RESOURCE_EXHAUSTED
-  std::size_t receive_budget_per_connection = 4u << 20;  // * partly received messages; others wait
+  std::size_t receive_budget_per_connection = 4u << 20;  // * partly received messages; above: further messages wait
   std::size_t receive_budget_per_thread = 16u << 20;    // *
   // The memory of open calls: their headers, and a basic cost for each call. Above the limit, the answer is
   // REFUSED_STREAM, or status 503 for HTTP/1.1. A connection may always hold `least_held_requests`, whatever the others
@@ -29,8 +29,8 @@ struct Limits {
   // wait.
   std::size_t unread_answers_per_connection = 4u << 20;  // *
   std::size_t unread_answers_per_thread = 16u << 20;    // *
-  std::size_t unread_streams_per_thread = 12u << 20;    // * of open streams; above: one more answer for each
-  base::Duration unread_answer_patience = std::chrono::seconds(1);  // * for clients that read nothing at the limit
+  std::size_t unread_streams_per_thread = 12u << 20;    // * unread data of open streams; above: only one more answer per stream
+  base::Duration unread_answer_patience = std::chrono::seconds(1);  // * at the limit, how long a client may read nothing
   std::uint32_t stream_window = 64 * 1024 - 1;          // HTTP/2 receive windows
   std::uint32_t connection_window = 1u << 20;
   std::size_t connection_send_buffer = 64 * 1024;       // * prepared bytes that wait for the socket, per connection
@@ -59,7 +59,7 @@ struct Limits {
   std::size_t max_http1_body = 1572864 + 524288;        // over HTTP/2, too
 
   // The limit for connections of a listener. With 0, all listeners of the process together accept as many connections
-  // as there are open files, less 150 for the server itself. In etcd, each listener accepts that many.
+  // as the limit of open files allows, less 150 for the server itself. In etcd, each listener accepts that many.
   std::size_t max_connections = 0;
 };
 

@@ -48,7 +48,7 @@ struct ListenerStats {
 /// A listening socket for one URL, with the connections that it has accepted. These are distributed over the I/O
 /// threads in turn.
 ///
-/// open() binds the port and listens, so a port that is in use is an error of the start. No connection is accepted
+/// open() binds the port and listens, so a port that is in use is reported at startup. No connection is accepted
 /// before start(). When the limit of connections is reached, the listener accepts no more until a connection ends, and
 /// the kernel queues new ones.
 ///

@@ -7,7 +7,7 @@
 
 namespace etcdpp::net {
 
-/// A part of shared bytes, which it keeps alive. Messages of many calls can contain it.
+/// A view into SharedBytes that keeps those bytes alive. The messages of many calls can contain the same piece.
 class SharedPiece {
  public:
   SharedPiece(base::SharedBytes whole) : owner_(std::move(whole)), view_(owner_.view()) {}

@@ -38,14 +38,14 @@ class Timer {
 };
 
 /// A hashed timing wheel (Varghese and Lauck, scheme 6). Each request may have a deadline, so setting and cancelling a
-/// timer take constant time. Advancing the wheel costs only the slots that have become due.
+/// timer take constant time. Advancing the wheel visits only the slots that have become due.
 ///
 /// The time is an argument; this class reads no clock. A timer never fires early. It fires at most one tick (4 ms)
 /// late, plus the delay of the owner. Threads: one owner.
 class TimerWheel {
  public:
   static constexpr base::Duration kTick = std::chrono::milliseconds(4);
-  static constexpr std::uint32_t kSlots = 2048;  // the wheel covers 8.2 s; later timers stay for several turns
+  static constexpr std::uint32_t kSlots = 2048;  // the wheel covers 8.2 s; later timers stay for several rotations
 
   explicit TimerWheel(base::Instant start);
   ~TimerWheel();

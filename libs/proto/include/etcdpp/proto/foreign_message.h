@@ -36,11 +36,11 @@ class MessageShape {
 /// etcd decodes with Go's protobuf, and all members must decode a committed entry in the same way. The generated C++
 /// parser is stricter than Go's in some cases, and less strict in others. It refuses deeply nested unknown groups, of
 /// which Go accepts 10,000, and tags and lengths of more than five bytes. But it accepts numbers of more than 64 bits,
-/// which would end an etcd that finds them in its log. So this class first checks every field by Go's rules, without
+/// which would crash an etcd that finds them in its log. So this class first checks every field by Go's rules, without
 /// recursion. The generated parser then gets only what both understand. For a message without nested ones, this takes a
 /// few nanoseconds.
 ///
-/// Pure. It borrows `bytes`.
+/// The class is pure. It does not copy `bytes`, so they must outlive it.
 class ForeignMessage {
  public:
   ForeignMessage(const MessageShape& shape, base::BytesView bytes);
@@ -63,7 +63,7 @@ class ForeignMessage {
   bool plain_ = true;
 };
 
-/// The largest number of nested messages for Go's protobuf, including the outermost one.
+/// The deepest nesting of messages that Go's protobuf accepts, including the outermost message.
 inline constexpr std::size_t kMaxMessageDepth = 10'000;
 
 }  // namespace etcdpp::proto

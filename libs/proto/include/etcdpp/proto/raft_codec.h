@@ -41,8 +41,8 @@ base::Bytes encode_snapshot(const raft::Snapshot& snapshot);
 
 std::size_t message_size(const raft::Message& message);
 void append_message(const raft::Message& message, base::Bytes& out);
-/// The fields before and behind the entries. Who does not want to copy payloads writes the entries between them: for each one
-/// a length field with the number kMessageEntries, encode_entry_head(), and the payload.
+/// These append the fields before and after the entries. To avoid copying payloads, write the entries between the two
+/// yourself: for each entry, a length field with the number kMessageEntries, then encode_entry_head(), then the payload.
 void append_message_head(const raft::Message& message, base::Bytes& out);
 void append_message_tail(const raft::Message& message, base::Bytes& out);
 inline constexpr unsigned kMessageEntries = 7;

@@ -14,8 +14,8 @@ namespace etcdpp::raft {
 
 /// Writes the same bytes as etcd: type and node id always, id and context only if they are set.
 base::SharedBytes encode_conf_change(const ConfChange& change);
-/// Always writes the transition, and the type and the node id of each change. An empty ConfChangeV2, which leaves a
-/// joint configuration automatically, is an entry without data, and decodes to an empty ConfChangeV2.
+/// Always writes the transition, and the type and the node id of each change. When raft leaves a joint configuration
+/// automatically, it appends an entry without data. Such an entry decodes to an empty ConfChangeV2.
 base::SharedBytes encode_conf_change(const ConfChangeV2& change);
 
 base::Result<ConfChange> decode_conf_change(base::BytesView bytes);

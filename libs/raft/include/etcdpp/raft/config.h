@@ -40,10 +40,10 @@ struct Config {
   /// If true, other loops write to the storage: a Ready contains the messages MsgStorageAppend and MsgStorageApply, and
   /// advance() is not used.
   bool async_storage_writes = false;
-  /// With asynchronous storage: a vote request leaves when its term is on disk, together with the votes and
-  /// acknowledgements. Otherwise it leaves at once, as in etcd-raft, and entries can be lost: a candidate wins before its
-  /// disk has noted the term, replicates an entry and crashes. After the restart it can win the same term again, and
-  /// write another entry with the same index and term. Every server should set this.
+  /// With asynchronous storage: a vote request is sent only when its term is on disk, like votes and acknowledgements.
+  /// If false, it is sent at once, as in etcd-raft, and entries can be lost: a candidate wins before its term is on
+  /// disk, replicates an entry and crashes. After the restart it can win the same term again, and write another entry
+  /// with the same index and term. Every server should set this.
   bool vote_requests_wait_for_disk = false;
 
   std::uint64_t max_size_per_message = 1024 * 1024;
@@ -56,8 +56,8 @@ struct Config {
   std::size_t max_inflight_messages = 512;
   std::uint64_t max_inflight_bytes = 0;
 
-  /// A leader steps down if a majority has not answered for an election timeout. Followers do not vote against a leader
-  /// from which they hear.
+  /// A leader steps down if a majority has not answered for an election timeout. A follower that still hears from its
+  /// leader does not vote for another node.
   bool check_quorum = true;
   /// A node first asks whether it could win an election, without increasing its term (Raft thesis, 9.6).
   bool pre_vote = true;

@@ -21,7 +21,7 @@ enum class Errc {
   kBootstrapNonEmpty,               ///< bootstrap() was called on a node that already has a log.
   kBootstrapWithoutPeers,
   kMalformedMessage,  ///< The message has a combination of fields that no correct peer sends. It changed nothing.
-  kLostEntries,       ///< The leader knows that this log had entries which it does not have. The node must stop for ever.
+  kLostEntries,       ///< This log has lost entries that it had acknowledged to the leader. The node must stop for ever.
   kInboxFull,         ///< The inbox of the Node is full. Stop reading from the source that fills it.
   kProposalExpired,   ///< The proposal waited for a leader until its deadline.
 };

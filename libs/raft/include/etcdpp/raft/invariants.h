@@ -9,9 +9,9 @@
 
 namespace etcdpp::raft {
 
-/// Checks the conditions that always hold for one node: applied ≤ applying ≤ committed ≤ last index; a leader knows
-/// itself; match < next; the terms in the log never decrease. Returns a sentence about the first violation, or an empty
-/// string. It reads the whole unstable part of the log.
+/// Checks the conditions that always hold for one node: applied ≤ applying ≤ committed ≤ last index; a leader names
+/// itself as the leader; match < next; the terms in the log never decrease. Returns a sentence about the first
+/// violation, or an empty string. It reads all unstable entries (those that are not on disk yet).
 std::string check_invariants(const RawNode& node);
 
 /// Checks Raft's guarantees for a whole cluster (Raft thesis, figure 3.2): election safety, leader completeness, log
@@ -27,7 +27,7 @@ class ClusterInvariants {
   void restarted(NodeId id) { observed_.erase(id); }
   /// Call it before a node applies this entry.
   std::string applying(const Entry& entry) const;
-  /// The highest index that any node has called committed.
+  /// The highest commit index that any node has had.
   Index committed() const { return committed_.size(); }
   const Entry& entry(Index index) const { return committed_[index - 1].entry; }
   /// A hash of all payloads up to `index`. It stands for the state of an application that stores all of them.
@@ -62,7 +62,7 @@ class ClusterInvariants {
   std::string observe_leadership(const Raft& raft);
 
   std::map<Term, Leader> leaders_;
-  /// By index. It is complete, because each entry is unstable in some log before anything else happens to it.
+  /// The entries by index. None is missed, because each entry first appears in the unstable part of some log.
   std::map<Index, std::vector<Seen>> seen_;
   std::map<NodeId, Observed> observed_;
   std::vector<Committed> committed_;

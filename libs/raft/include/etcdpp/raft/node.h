@@ -17,7 +17,7 @@ namespace etcdpp::raft {
 /// Proposal.
 struct Proposal {
   std::vector<Entry> entries{};      ///< Type and data. The leader sets term and index.
-  std::uint64_t ticket = 0;          ///< A number of the proposer. It is returned if the proposal is refused.
+  std::uint64_t ticket = 0;          ///< The proposer chooses this number, to recognize the proposal if it is refused.
   std::uint32_t max_wait_ticks = 0;  ///< How long it may wait for a leader; 0 means without limit.
   /// If this is not 0, the proposal is refused unless this node leads in this term when it is handled. It then neither
   /// waits for a leader nor is forwarded.
@@ -32,9 +32,9 @@ class NodeOwner {
   /// Handles a Ready (etcd: readyc). In synchronous mode, call Node::advance() when it is done; no further Ready comes
   /// before that.
   virtual void handle_ready(Ready ready) = 0;
-  /// The proposal is in no log. The reason is kProposalDropped, kProposalExpired or kStopped.
+  /// The proposal has not entered any log. The reason is kProposalDropped, kProposalExpired or kStopped.
   virtual void proposal_refused(const Proposal& proposal, const base::Error& why) = 0;
-  /// A message of a peer was refused. This deserves a debug line in the log.
+  /// A message of a peer was refused. After kLostEntries the node must stop; other reasons only need a debug line in the log.
   virtual void message_refused(NodeId from, MessageType type, const base::Error& why) = 0;
 };
 
@@ -45,16 +45,16 @@ class NodeOwner {
 /// Threads: any thread may send. Only the owner calls step(), wait_until() and raw(). Without threads, in the
 /// simulator, the owner calls step() after something was sent.
 /// Order: inputs are handled in the order in which they were sent. All proposals that one step() finds are appended
-/// together. Without a leader, proposals wait here, while etcd blocks the callers; their bytes count towards the same
-/// bound.
-/// Bounds: `inbox_bytes` for the requests of clients, also for those that a peer has forwarded. A sender whose call returns
-/// false should stop reading the source of its requests. All other messages of peers have a bound of their own, so
-/// however many requests wait, acknowledgements, heartbeats and votes arrive. Ticks and the acknowledgements of the
-/// storage ignore the bounds, because they make room.
+/// together. Without a leader, proposals wait here (etcd blocks the callers instead). The bytes of these waiting
+/// proposals count towards `inbox_bytes`.
+/// Bounds: `inbox_bytes` limits the requests of clients, including those that a peer has forwarded. A sender whose call
+/// returns false should stop reading the source of its requests. All other messages of peers have their own bound, so
+/// waiting requests never keep out acknowledgements, heartbeats and votes. Ticks and the acknowledgements of the
+/// storage ignore the bounds, because handling them frees space.
 class Node {
  public:
-  /// The bound for messages of peers. With the default limits, 64 of the largest MsgApp fit. An owner that steps the node
-  /// whenever messages arrive never needs so much. What does not fit is lost, and raft sends it again.
+  /// The bound for messages of peers. With the default limits, about 64 of the largest MsgApp fit. An owner that steps the
+  /// node whenever messages arrive never needs so much. A message that does not fit is dropped, and raft sends it again.
   static constexpr std::size_t kPeerInboxBytes = 64 << 20;
 
   Node(RawNode raw, NodeOwner& owner, bool async_storage_writes, std::size_t inbox_bytes);
@@ -64,7 +64,7 @@ class Node {
   /// Sends a message of a peer (etcd: recvc). Returns false if there is no room; the message is then lost, as in a
   /// network.
   bool receive(Message message);
-  /// Sends the responses in a MsgStorageAppend or MsgStorageApply when their work is done. They are always accepted.
+  /// Delivers the `responses` of a MsgStorageAppend or MsgStorageApply whose work is done. They are always accepted.
   void storage_done(std::vector<Message> responses);
   /// Runs `what` in the thread of the owner, after everything that was sent before has been handled. It may call raw(),
   /// for example to apply a committed conf change (etcd: confc) or to read the status. If the node stops first, `what` is
@@ -92,8 +92,8 @@ class Node {
   bool stopped() const { return stopped_; }
   /// Whether stop() was called, so that a refusal is final. Any thread may ask.
   bool stopping() const { return inbox_.closed(); }
-  /// Whether a quarter of the room for clients' requests is taken. Then stop reading from clients; the rest is for
-  /// requests that have been read already. Any thread may ask.
+  /// Whether the requests of clients fill a quarter of `inbox_bytes`. If so, stop reading from clients; the remaining
+  /// space is for requests that have been read already. Any thread may ask.
   bool crowded() const { return held_bytes_.load(std::memory_order_relaxed) + inbox_.cost() >= inbox_bytes_ / 4; }
 
   RawNode& raw() { return raw_; }
@@ -131,7 +131,7 @@ class Node {
   const bool async_storage_writes_;
   const std::size_t inbox_bytes_;
   base::Mailbox<Input> inbox_;
-  // The bytes in the inbox that count towards kPeerInboxBytes. The cost of the inbox itself is that of the requests.
+  // The bytes in the inbox that count towards kPeerInboxBytes. inbox_.cost() counts only the requests of clients.
   std::atomic<std::size_t> peer_bytes_{0};
   // The bytes of the proposals that have left the inbox and wait for a leader.
   std::atomic<std::size_t> held_bytes_{0};

@@ -23,13 +23,13 @@ struct Peer {
 
 /// One raft node as a state machine. Inputs are function calls, and outputs are Readies. Hop 5 of a Put.
 ///
-/// The server's raft loop drives it through Node (node.h). Tests and the simulator drive it directly.
+/// The server's raft loop drives it through Node (node.h), also in the simulator. Tests and the nemesis drive it directly.
 /// Threads: one at a time, and no call from within another. It uses no clock, thread, file or global variable; time
 /// passes with tick().
-/// Durability: the node writes nothing to disk. Ready says what the caller must make durable, and before what.
+/// Durability: the node writes nothing to disk. Ready says what the caller must make durable, and which steps must wait for it.
 /// Order: call the inputs. Then, while has_ready(): take ready(), do what it says and, in synchronous mode, call
 /// advance().
-/// Errors: a refused input changes nothing. Messages of peers may be hostile, and never end the process. etcd:
+/// Errors: a refused input changes nothing. Messages of peers may be hostile, but never end the process. The class follows
 /// raft.RawNode of go.etcd.io/raft v3.7, with two differences. The acknowledgements of the node's own storage go to
 /// step_local() instead of step(), so that no peer can forge them. An impossible committed conf change is an error, not
 /// a panic.
@@ -61,7 +61,7 @@ class RawNode {
   /// Tells the node that one tick of time has passed. In etcd, a tick is the heartbeat interval.
   void tick();
 
-  /// Begins an election now, with a pre-vote if that is configured. It only logs a warning if this node is not a voter,
+  /// Begins an election now, with a pre-vote if that is configured. It only writes a log line if this node is not a voter,
   /// already leads, or has committed conf changes that are not applied, so it can be called at any time. If the node is
   /// the only voter, call it as soon as may_campaign_alone() returns true, instead of waiting for the election timeout.
   void campaign();
@@ -83,14 +83,14 @@ class RawNode {
   base::Result<> propose_conf_change(const ConfChangeV2& change);
 
   /// Applies a committed conf change. Call it for each conf-change entry in order, before the entry is acknowledged as
-  /// applied by advance() or by the response of its MsgStorageApply. Node id 0 refuses the change. Returns the
+  /// applied by advance() or by the response of its MsgStorageApply. To refuse a change, set its node id to 0. Returns the
   /// configuration that is now in force, or kBadConfChange if the change is impossible; then the configuration stays as
   /// it was, and the caller must treat the log as corrupt.
   ///
   /// `index` is the index of the entry, and is needed in asynchronous mode. A snapshot can arrive while older entries
   /// are still waiting to be applied. The configuration of the snapshot takes effect at once and already includes their
-  /// changes, so those are ignored. The result is then the configuration of the snapshot, not that after the entry: do
-  /// not store it beside the state of the application at `index`.
+  /// changes, so those are ignored. The result is then the configuration of the snapshot, not the configuration at
+  /// `index`: do not store it with the state that the application has at `index`.
   base::Result<ConfState> apply_conf_change(const ConfChange& change, Index index = 0);
   base::Result<ConfState> apply_conf_change(const ConfChangeV2& change, Index index = 0);
 
@@ -107,7 +107,7 @@ class RawNode {
   void advance();
 
   Status status() const;
-  /// These parts of status() cost little.
+  /// These functions return parts of status(), and are cheap.
   SoftState soft_state() const;
   Term term() const;
   Index committed() const;
@@ -127,13 +127,13 @@ class RawNode {
   /// Reports that messages to this peer may be lost. The leader then sends one message at a time until the peer
   /// answers.
   void report_unreachable(NodeId peer);
-  /// Reports whether a MsgSnap was sent to this peer. Call it for each MsgSnap, because this peer gets no entries until
-  /// then or until it has answered.
+  /// Reports whether a MsgSnap was sent to this peer. Call it for each MsgSnap, because the leader sends the peer no
+  /// entries until this call is made or the peer answers.
   ///
   /// The caller may send a newer snapshot than the one in the MsgSnap: any state of the application, with its index,
-  /// term and configuration, as long as the peer is a member in it. It then passes the index, so that the leader
-  /// continues behind it. Otherwise the leader would continue behind the older one, and might find that it has deleted
-  /// the entries there and must send another snapshot.
+  /// term and configuration, as long as the peer is a member in it. The caller then passes that index, so that the
+  /// leader continues with the entries after it. Otherwise the leader would continue after the older snapshot, and
+  /// would have to send another snapshot if it has already deleted those entries.
   void report_snapshot(NodeId peer, bool sent, Index index = 0);
 
   /// For transcripts: sets the number of ticks after which this node begins an election.

@@ -42,8 +42,8 @@ struct ReadState {
 ///
 /// In asynchronous mode (Config::async_storage_writes), the hard state, the snapshot and all entries are contained in
 /// two messages, and `entries` and `committed_entries` are empty. A Ready has at most one MsgStorageAppend (to
-/// kLocalAppendThread) and one MsgStorageApply (to kLocalApplyThread). They are the last of its messages, in this
-/// order:
+/// kLocalAppendThread) and one MsgStorageApply (to kLocalApplyThread). These two come last in `messages`, in this
+/// order. Handle the messages as follows:
 ///
 /// - MsgStorageAppend: write term, vote and commit index (unless all are zero), then the snapshot, then the entries.
 ///   Sync if must_sync is set, and then deliver the responses in order. Handle these messages in the order in which
@@ -51,10 +51,10 @@ struct ReadState {
 /// - MsgStorageApply: apply the entries in order. Pass each conf change to apply_conf_change() *before* the response is
 ///   stepped, and then deliver the response. Handle these messages in the order in which they were handed out.
 /// - Pass a response that is addressed to the node itself to RawNode::step_local(), and send any other to its peer.
-/// - All other messages may leave at once, because they promise nothing about this disk. (A vote request does. It is
+/// - All other messages may leave at once, because they promise nothing about this disk. (A vote request is the exception. It is
 ///   among the responses if Config::vote_requests_wait_for_disk is set.)
 ///
-/// The entries in a MsgStorageApply have always been acknowledged as synced by this node before.
+/// A MsgStorageApply contains only entries that the storage of this node has already acknowledged as synced.
 struct Ready {
   /// Present if it has changed.
   std::optional<SoftState> soft_state;

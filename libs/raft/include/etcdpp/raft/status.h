@@ -41,7 +41,7 @@ struct Status {
   Index last_index = 0;
   NodeId lead_transferee = kNone;
   ConfState conf_state{};
-  /// One element per follower, sorted by id. It is empty unless this node is the leader.
+  /// One element per member, including the leader, sorted by id. It is empty unless this node is the leader.
   std::vector<ProgressStatus> progress{};
 
   bool is_voter() const;

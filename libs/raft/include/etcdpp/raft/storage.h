@@ -14,7 +14,7 @@ namespace etcdpp::raft {
 ///
 /// Threads: only the thread that drives the RawNode calls it. In asynchronous mode, that thread must append the entries
 /// here before it steps their acknowledgement. It may do so when the MsgStorageAppend leaves, before they are durable:
-/// raft prefers its own copy of unstable entries, and so never mistakes an early one for a durable one.
+/// raft reads unstable entries from its own copy, so it never takes an entry for durable just because it is here.
 /// Errors: raft handles kCompacted, kUnavailable and kSnapshotTemporarilyUnavailable.
 class Storage {
  public:
@@ -66,10 +66,10 @@ class MemoryStorage final : public Storage {
   /// Sets the configuration after a restart without a snapshot. Otherwise the snapshot contains it.
   void set_conf_state(ConfState state) { snapshot_.metadata.conf_state = std::move(state); }
 
-  /// Appends entries. Old entries are replaced from the first conflict on, and compacted ones are ignored. Returns
-  /// kUnavailable, and changes nothing, if there would be a gap.
+  /// Appends entries. All old entries from the first new index on are dropped, and new entries at compacted indices are
+  /// ignored. Returns kUnavailable, and changes nothing, if there would be a gap.
   base::Result<> append(std::span<const Entry> entries);
-  /// Replaces the whole log by a received snapshot. Returns kSnapshotOutOfDate if the present one is newer.
+  /// Replaces the whole log by a received snapshot. Returns kSnapshotOutOfDate unless it is newer than the present one.
   base::Result<> apply_snapshot(Snapshot snapshot);
   /// Creates the snapshot at `index`, which must be in the log. snapshot() returns it from then on. If `conf_state` is
   /// null, the configuration does not change.

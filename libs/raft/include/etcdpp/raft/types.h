@@ -22,7 +22,7 @@ using NodeId = std::uint64_t;
 using Term = std::uint64_t;
 using Index = std::uint64_t;
 
-/// No node, as a leader, a vote or the target of a transfer.
+/// Means "no node" in a field that names a leader, a vote or the target of a transfer.
 inline constexpr NodeId kNone = 0;
 /// The addresses of a node's own storage threads in asynchronous mode. No member has these ids, and no message with
 /// such an address leaves the node.
@@ -47,8 +47,8 @@ struct Entry {
   friend bool operator==(const Entry&, const Entry&) = default;
 };
 
-/// The state that must be on disk before a message leaves that depends on it. If all fields are zero, nothing has
-/// changed.
+/// The state that must be on disk before any message that depends on it is sent. In a Ready, a HardState whose fields
+/// are all zero means that nothing has changed.
 struct HardState {
   Term term = 0;
   NodeId vote = kNone;
@@ -106,7 +106,7 @@ struct ConfChange {
   friend bool operator==(const ConfChange&, const ConfChange&) = default;
 };
 
-/// One step of a ConfChangeV2. Node id 0 changes nothing: with it, an application refuses a committed change.
+/// One step of a ConfChangeV2. A step with node id 0 changes nothing; an application uses this to refuse a committed change.
 struct ConfChangeSingle {
   ConfChangeType type = ConfChangeType::kAddNode;
   NodeId node_id = kNone;
@@ -123,7 +123,7 @@ struct ConfChangeV2 {
   ConfChangeV2() = default;
   explicit ConfChangeV2(ConfChangeTransition how, std::vector<ConfChangeSingle> what = {}, base::Bytes why = {})
       : transition(how), changes(std::move(what)), context(std::move(why)) {}
-  /// The same change as in version 1.
+  /// Converts a ConfChange (version 1) to the equivalent ConfChangeV2.
   explicit ConfChangeV2(const ConfChange& v1) : changes{{v1.type, v1.node_id}}, context(v1.context) {}
 
   friend bool operator==(const ConfChangeV2&, const ConfChangeV2&) = default;

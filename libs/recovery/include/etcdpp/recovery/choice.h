@@ -23,7 +23,7 @@ struct DatabaseChoice {
   std::size_t database = 0;
 };
 
-/// What a cluster can begin with again: a database, and the entries that it has not applied yet.
+/// The data from which a cluster is recovered: a database, and the entries that this database has not applied yet.
 struct Choice {
   /// The member whose files reach furthest. Its log, or its database, ends at `end`.
   std::size_t member = 0;
@@ -32,7 +32,7 @@ struct Choice {
   std::optional<DatabaseChoice> database;
   /// The database is damaged, so only the rows that can be read are used.
   bool salvage = false;
-  /// Without a gap, from the first entry after the database to `end`. Empty if the database has applied all of them.
+  /// The entries after the database up to `end`, without a gap. Empty if the database has applied all of them.
   std::vector<LogPart> parts;
   /// The highest place that any of the files has. If it is above `end`, entries between the two are missing everywhere.
   Place newest;
@@ -40,19 +40,19 @@ struct Choice {
 
 /// Decides from which files a cluster begins again. This is pure: the same survey gives the same choice.
 ///
-/// The log with the last entry wins, as in an election of raft. All its entries count, also those that the member did not know to be
+/// The most up-to-date log wins, as in an election of raft. All its entries count, even those that the member did not know to be
 /// committed, because an acknowledged write may be among them. (`--force-new-cluster` would drop them.) If two logs have the same entry,
 /// they agree in everything before it. So an entry that one log has lost comes from another one, and any database of the cluster fits if
-/// the entries after it are there. Sound databases come first, then the log from its first entry on, then disputed databases, and damaged
-/// ones last. If nothing leads to the last entry, the next best end is tried.
+/// the entries after it are there. The preferred start is a sound database, then a log from entry 1, then a disputed database, and last a
+/// damaged one. If no start reaches the last entry without a gap, the next best end is tried.
 /// Errors: kNoData if there is nothing to begin with.
 base::Result<Choice> choose(const std::vector<MemberFiles>& members);
 
-/// Whether files are missing that could have an acknowledged write which these do not have.
+/// Tells whether an acknowledged write could exist only in logs that are missing from the survey.
 struct Completeness {
-  /// The voters after the last entry. If the voters after the last committed entry have too few logs here, those count instead.
+  /// The number of voters after the last entry, or after the last committed entry if the survey has too few logs of those voters.
   std::size_t voters = 0;
-  /// Of those, the ones whose sound logs are in the survey.
+  /// How many of these voters have an undamaged log in the survey.
   std::size_t logs = 0;
   /// Every majority that can have acknowledged a write has one of these logs.
   bool certain() const { return voters > 0 && logs + voters / 2 + 1 > voters; }

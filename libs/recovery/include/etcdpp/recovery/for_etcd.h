@@ -22,9 +22,9 @@ struct ConvertedForEtcd {
 /// Turns the data directory of a stopped member of etcdpp into one for etcd, which continues as the same member on the same log
 /// (`etcdppctl migrate --to-etcd`). It is the way back from a takeover.
 ///
-/// The database is written to `member/snap/db`. Until it is complete and durable, the directory is still one of etcdpp. Then the database of etcdpp,
-/// the folder `member/etcdpp`, gets another name, which ends in the index. If a crash comes between the two, the next call does only that, and a start of either
-/// server is possible. With `dry_run`, everything is read, and nothing is written.
+/// First, the database is written to `member/snap/db`. Until that file is complete and durable, the directory still belongs to etcdpp.
+/// Second, the folder `member/etcdpp` is renamed to `member/etcdpp.kept-<index>`. After a crash between the two steps, either server can
+/// start, and the next call does only the second step. With `dry_run`, everything is read, and nothing is written.
 ///
 /// `wal_dir` is empty if the log is in the data directory. Threads: one. Errors: kRunning, kDamaged, kExists if there is another database of etcd, kNoData if
 /// there is none of etcdpp, and those of the system.

@@ -19,7 +19,7 @@ namespace etcdpp::recovery {
 class NewDatabase;
 class Staging;
 
-/// Whose programs start from a data directory.
+/// The server for which a data directory is written.
 enum class Format { kEtcdpp, kEtcd };
 
 /// Writes the data directory of a member of a new cluster that begins with existing rows.
@@ -33,7 +33,7 @@ enum class Format { kEtcdpp, kEtcd };
 ///     ETCDPP_TRY(directory->finish());                 // complete and durable under its name
 ///
 /// The rows of the former members are left out. Those of the new members, the consistent index and the term replace
-/// what add() brings.
+/// the corresponding rows that are passed to add().
 ///
 /// Durability: everything is built in a directory with another name, which is renamed when all of
 /// it is on disk. A crash or a kill leaves no directory from which a member could start; the next MemberDirectory with
@@ -46,7 +46,7 @@ class MemberDirectory {
     const base::Clock& clock;
     /// Must be absent or empty.
     std::string data_dir;
-    /// Must be absent. If it is empty, the log is in the data directory.
+    /// This directory must not exist. If the string is empty, the log is in the data directory.
     std::string wal_dir;
     NewMember member;
     Format format = Format::kEtcdpp;
@@ -55,7 +55,7 @@ class MemberDirectory {
   ~MemberDirectory();
 
   base::Result<> add(backend::Bucket bucket, base::BytesView key, base::BytesView value);
-  /// Adds a row, or replaces the one that add() brings. The row must be behind those that were added.
+  /// Adds a row, which replaces a later add() of the same key. The row must sort after all rows that add() has received so far.
   void put(backend::Bucket bucket, base::BytesView key, base::BytesView value);
   base::Result<> finish();
 

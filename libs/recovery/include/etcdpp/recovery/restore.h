@@ -26,12 +26,12 @@ struct RestoreOptions {
   Format format = Format::kEtcdpp;
   /// Accepts a snapshot with a wrong hash, or without one.
   bool skip_hash_check = false;
-  /// Continues so many revisions above the snapshot, and marks everything below as compacted. Clients that have seen
+  /// Raises the revision of the snapshot by this amount, and marks everything below as compacted. Clients that have seen
   /// newer revisions than the snapshot's then learn that their watches cannot continue. 0 does neither.
   std::uint64_t bump_revision = 0;
   /// Leaves out the alarms. They name members of the old cluster, and would make the new one refuse writes.
   bool clear_alarms = false;
-  /// Does everything but give the directory its name. Afterwards, nothing of it is left.
+  /// Builds the temporary directory, but then removes it instead of renaming it to `data_dir`.
   bool dry_run = false;
   /// Whether to compute the hash in a second thread. The result is the same.
   bool threads = true;

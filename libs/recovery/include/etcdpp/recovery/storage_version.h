@@ -9,7 +9,7 @@
 
 namespace etcdpp::recovery {
 
-/// A version of etcd without its last number, as the databases of its members have it.
+/// The major and minor version of etcd for which a database is written.
 struct StorageVersion {
   unsigned major = 0, minor = 0;
   friend auto operator<=>(const StorageVersion&, const StorageVersion&) = default;
@@ -23,17 +23,17 @@ inline constexpr StorageVersion kNewestStorage{3, 7};
 /// What migrate_storage() has done.
 struct MigratedStorage {
   StorageVersion before, after;
-  /// Why it was not allowed. It was done nevertheless, by force. Otherwise empty.
+  /// The reason for which the migration would have been refused without `force`, or empty.
   std::string forced{};
 };
 
 /// Sets the version in the database of an etcd member that does not run, so that an older or newer etcd starts on it (`etcdutl migrate`).
 ///
-/// A member of etcd refuses a database of a newer version. What older versions do not know is removed: before 3.6, that is the version itself. It is
-/// refused if the log has entries that the older version cannot read, or if a version on the way is not known here; `force` sets the version nevertheless.
+/// etcd refuses a database of a newer version. For a target before 3.6, the version row is removed. Unless `force` is set, the migration
+/// is refused if the log has entries that the target cannot read, or if the old or the new version is unknown to etcdpp.
 ///
 /// The database is written anew beside the old one, which it then replaces. So the disk needs room for both, and a crash at any moment leaves
-/// one of them complete. Threads: one. Errors: kRunning, kNotASnapshot for a database without term and version, kNewerVersion for what `force` would do, and
+/// one of them complete. Threads: one. Errors: kRunning, kNoData for a database without term and version, kNewerVersion for a refusal, and
 /// those of the database and the system. A data directory of etcdpp is refused, because its version follows that of the cluster.
 base::Result<MigratedStorage> migrate_storage(base::Env& env, const std::string& data_dir, StorageVersion target, bool force, base::ProgressBar& progress);
 

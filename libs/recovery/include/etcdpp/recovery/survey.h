@@ -37,7 +37,7 @@ struct MemberChange {
   std::uint64_t member_id = 0;
 };
 
-/// What the log of a member has. Its entries are not held in memory.
+/// A summary of the log of one member. Its entries are not held in memory.
 struct LogFacts {
   /// The log directory, or the copy that was salvaged from it.
   std::string path;
@@ -52,13 +52,13 @@ struct LogFacts {
   bool restored = false;
   /// Only some of its segments were read, so a later one may have replaced the entries behind `commit`.
   bool partial = false;
-  /// Why the log is not as a member leaves it when it stops, or empty.
+  /// A description of the damage, or empty if the log is as a stopped member leaves it.
   std::string damage;
 
   std::optional<Place> end() const;
   /// The term of an entry, or 0 if the log does not have it.
   raft::Term term_of(raft::Index index) const;
-  /// The first of the entries that lead to this one without a gap.
+  /// The lowest index from which the log has all entries up to `index`.
   raft::Index unbroken_from(raft::Index index) const;
 };
 
@@ -84,7 +84,7 @@ struct MemberFiles {
   /// 0 if the files do not tell it.
   std::uint64_t member_id() const;
   std::uint64_t cluster_id() const;
-  /// The database that has applied most, or null.
+  /// The database that has applied the most entries, or null.
   const DatabaseFacts* newest_database() const;
 };
 
@@ -96,7 +96,7 @@ struct MemberFiles {
 /// directories belong to different clusters, or to two that have begun with the same snapshot. The message names the directories.
 base::Result<std::vector<MemberFiles>> survey(base::Env& env, const std::vector<std::string>& directories, const std::string& scratch, base::ProgressBar& progress);
 
-/// Checks that all files belong to one cluster. survey() has done that.
+/// Checks that all files belong to one cluster. The result of survey() has already passed this check.
 base::Result<> check_one_cluster(const std::vector<MemberFiles>& members);
 
 }  // namespace etcdpp::recovery

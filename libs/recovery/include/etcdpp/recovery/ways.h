@@ -9,8 +9,8 @@
 
 namespace etcdpp::recovery {
 
-/// A database, or the first entry of the log, and the entries that continue from there without a gap. Every state between the two ends
-/// of a way can be made.
+/// A starting point (a database, or the first entry of the log) and the entries that follow it without a gap. Every state between the two
+/// ends of a way can be restored.
 struct Way {
   /// Empty if the way begins with the first entry.
   std::optional<DatabaseChoice> database;
@@ -22,10 +22,10 @@ struct Way {
   raft::Index end() const { return parts.empty() ? begin.index : parts.back().last; }
 };
 
-/// All ways through these files, the one that begins first at the front. This is pure.
+/// Returns all ways through these files, sorted by their starting points. This function is pure.
 ///
-/// Of two logs that contradict each other, the one counts that an election of raft would prefer. Where that one does not reach, only
-/// entries count that a member knew to be committed. Damaged databases are left out.
+/// If two logs contradict each other, the log that an election of raft would prefer wins. Outside the range of that log, an entry is
+/// used only if a member knew it to be committed. Damaged databases are left out.
 std::vector<Way> find_ways(const std::vector<MemberFiles>& members);
 
 }  // namespace etcdpp::recovery

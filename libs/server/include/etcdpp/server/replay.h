@@ -11,8 +11,8 @@
 
 namespace etcdpp::server {
 
-/// Applies entries of a log to a database exactly as a member does, but without a cluster, a log of its own, and clients. It stops
-/// where its caller stops. `etcdppctl restore` finds the state at a revision or an index with it, and `recover` the last state.
+/// Applies entries of a log to a database exactly as a member does, but without a cluster, clients or a log of its own. The caller decides
+/// where to stop. `etcdppctl restore` uses it to build the state at a revision or an index, and `recover` to build the last state.
 ///
 ///     ETCDPP_ASSIGN(const auto replay, Replay::open(options));
 ///     while (replay->revision() < wanted) ETCDPP_TRY(replay->apply(next_entry()));
@@ -33,7 +33,7 @@ class Replay {
   static base::Result<std::unique_ptr<Replay>> open(const Options& options);
   ~Replay();
 
-  /// The next entry in the order of the log. An entry that the database already contains is left out.
+  /// Applies the next entry in the order of the log. An entry that the database already contains is skipped.
   base::Result<> apply(const raft::Entry& entry);
 
   /// The last entry that was applied, and the revision after it.

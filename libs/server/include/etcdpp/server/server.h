@@ -15,9 +15,9 @@ namespace etcdpp::server {
 class Member;
 class Peers;
 
-/// Where a transport hands over what other members send.
+/// The interface through which a transport delivers the messages of other members.
 struct PeerPort {
-  /// Its receive(), and the functions after that one, are for the transport.
+  /// The transport calls Member::receive() and the functions that are declared after it.
   Member& member;
   /// Call it after messages were given to `member`. This thread then runs raft, and the log if the disk is quick, but never
   /// apply.
@@ -40,14 +40,14 @@ class Server {
     const base::Clock& clock;
     base::Logger& logger;
     std::uint64_t seed = 0;
-    /// Called once if the member can no longer trust its disk. The log has been written by then; end the process at once.
+    /// Called once if the member can no longer trust its disk. The error has already been logged; end the process at once.
     std::function<void(const base::Error&)> on_failure;
     /// Called once, when the listeners accept clients. That may be before start() returns.
     std::function<void()> on_serving = {};
     /// Called when another member or an entry of the log says that this member was removed from the cluster. Stop it, and do not
     /// start it again.
     std::function<void()> on_removed = {};
-    /// The way to the other members, for tests with several members in one process. If it is null, the server uses sockets
+    /// The transport to the other members, for tests with several members in one process. If it is null, the server uses sockets
     /// (--listen-peer-urls).
     Peers* peers = nullptr;
     /// Called before the threads start, if `peers` is set.

@@ -32,7 +32,7 @@ class ServiceManager {
   struct Options {
     std::string socket;         ///< a path, or "@name" for an abstract one; empty: nobody listens
     base::Duration watchdog{};  ///< WatchdogSec of the unit; 0 means that there is no watchdog
-    /// During a long start or stop, a message is sent at this interval. It asks for kExtension times this time.
+    /// During a long start or stop, a message is sent at this interval. Each one extends the timeout to kExtension intervals from now.
     base::Duration progress_interval = std::chrono::seconds(10);
   };
   static constexpr int kExtension = 6;
@@ -45,7 +45,7 @@ class ServiceManager {
   ServiceManager(const ServiceManager&) = delete;
   ServiceManager& operator=(const ServiceManager&) = delete;
 
-  /// Call this at the beginning of the start. While the process uses its processor, systemd is then asked for more
+  /// Call this at the beginning of the start. As long as the process uses the CPU, systemd is then asked for more
   /// time. If the process hangs, the timeout of the unit applies. `systemctl status` shows `status`.
   void starting(std::string_view status);
   /// Call this when the member serves clients. If there is a watchdog, `is_alive` is called twice per interval. If it

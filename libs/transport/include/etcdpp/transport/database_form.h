@@ -2,12 +2,12 @@
 
 namespace etcdpp::transport {
 
-/// How a database is written on its way to another member. The sender names the form by the Content-Type.
+/// The format in which a database is sent to another member. The sender names the form in the Content-Type.
 ///
-/// Members say in the headers of all requests and answers to each other whether they take rows. The transport remembers
-/// what each one has said last, because a real etcd may take the place of a member of etcdpp, and the other way round.
+/// In the headers of every request and answer, a member says whether it accepts rows. The transport remembers only the
+/// latest statement of each member, because a real etcd may replace a member of etcdpp, and the other way round.
 enum class DatabaseForm {
-  /// A bbolt file, which every member takes.
+  /// A bbolt file, which every member accepts.
   kBolt,
   /// The rows themselves (exchange/row_stream.h). A new version of that format needs a new name in introduction.h.
   kRows,

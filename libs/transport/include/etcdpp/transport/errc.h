@@ -4,7 +4,7 @@
 
 namespace etcdpp::transport {
 
-/// Why a message or a snapshot of another member was not taken, or did not arrive there.
+/// Why a message or a snapshot from another member was refused, or why one could not be delivered to another member.
 enum class Errc {
   kMalformed = 1,
   kTooLarge,

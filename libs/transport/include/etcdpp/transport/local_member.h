@@ -10,10 +10,10 @@
 
 namespace etcdpp::transport {
 
-/// Takes the database that another member sends behind a MsgSnap.
+/// Receives the database that another member sends after a MsgSnap.
 ///
-/// Threads: the thread `snapshot` of the transport, which may wait for the disk here. If it is destroyed before finish(), the
-/// transfer has broken off: drop what has arrived.
+/// Threads: the transport's thread `snapshot` calls these functions, and they may wait for the disk. If the object is
+/// destroyed before finish(), the transfer was interrupted: drop the data that has arrived.
 class IncomingSnapshot {
  public:
   virtual ~IncomingSnapshot() = default;
@@ -34,16 +34,16 @@ class LocalMember {
   /// A message of raft for this member. The sender is not a removed member, but may still be hostile. An error means that the
   /// message was dropped.
   virtual base::Result<> receive(raft::Message message) = 0;
-  /// The messages and reports of one turn of the thread are complete: run raft now.
+  /// All messages and reports of this turn of the I/O thread have been delivered. Run raft now.
   virtual void end_of_batch() = 0;
 
   /// Whether this id once belonged to a member of the cluster, and never will again.
   virtual bool is_removed(raft::NodeId id) const = 0;
-  /// Messages to this member were lost. Tell raft, which then probes carefully.
+  /// Messages to the peer `id` were lost. Tell raft, which then sends one message at a time until the peer answers.
   virtual void peer_unreachable(raft::NodeId id) = 0;
-  /// The process of another member has ended; its machine says so. If it was the leader, elect another one now.
+  /// The process of another member has ended: its host refuses connections. If that member was the leader, elect another one now.
   virtual void process_ended(raft::NodeId id) = 0;
-  /// Another member says that this one was removed from the cluster. Stop. It can be called several times.
+  /// Another member says that this one was removed from the cluster, so this one must stop. The call may come several times.
   virtual void removed_from_cluster() = 0;
   /// Tells whether the other member has taken the whole snapshot. Called once for each Transport::send_snapshot().
   virtual void snapshot_sent(raft::NodeId to, raft::Index index, bool taken) = 0;

@@ -11,8 +11,8 @@
 
 namespace etcdpp::transport {
 
-/// Durations by size, for a Prometheus histogram. The first bucket ends at `first`, and each further one at twice the bound of the
-/// previous one.
+/// Counts durations in the buckets of a Prometheus histogram. The first bucket ends at `first`, and each further one at
+/// twice the bound of the previous one.
 template <std::size_t Buckets>
 struct Durations {
   std::array<std::uint64_t, Buckets> counts{};  ///< Not cumulative. Longer durations are only in `count`.
@@ -43,13 +43,13 @@ struct SnapshotNumbers {
   Durations<10> durations{};  ///< of those that succeeded
 };
 
-/// What etcd's metrics say about another member (etcd_network_…), and which databases it takes.
+/// The values of etcd's metrics about another member (etcd_network_…), and the database form that the member accepts.
 struct PeerNumbers {
   static constexpr base::Duration kFirstRoundTripBucket = std::chrono::microseconds(100);
 
   raft::NodeId id = raft::kNone;  ///< kNone stands for all unknown senders; only their failures have a meaning
   bool member = false;            ///< false before it is added to the cluster, and after its removal
-  std::optional<base::Instant> active_since{};  ///< empty while no message passes; the metric etcd_network_active_peers counts the others
+  std::optional<base::Instant> active_since{};  ///< empty while no messages pass; if set, etcd_network_active_peers counts the peer
   std::uint64_t times_disconnected = 0;
   std::uint64_t sent_bytes = 0;  ///< of messages, without HTTP
   std::uint64_t sent_failures = 0;
@@ -58,7 +58,7 @@ struct PeerNumbers {
   Durations<16> round_trips{};
   SnapshotNumbers snapshots_sent{};
   SnapshotNumbers snapshots_received{};
-  DatabaseForm takes = DatabaseForm::kBolt;  ///< as it has said last
+  DatabaseForm takes = DatabaseForm::kBolt;  ///< the form that the member has announced last
 };
 
 }  // namespace etcdpp::transport

@@ -23,7 +23,7 @@ namespace etcdpp::transport {
 ///
 /// For each other member, called a peer, there are two streams in each direction: one for MsgApp, and one for everything else. The
 /// receiver opens them. Without a stream, a message goes out as a request of its own. Large databases have requests of their own
-/// too. A member that is not known yet, but knows us, is a *remote*: it gets answers as requests.
+/// too. A *remote* is a member that knows this one, but is not its peer yet. Each message to a remote is a request of its own.
 ///
 /// Messages may be lost, because raft repeats them. Nothing here ever waits for a slow peer: when more than kMostWaitingBytes wait
 /// for it, further messages are dropped and reported as LocalMember::peer_unreachable().
@@ -46,15 +46,15 @@ namespace etcdpp::transport {
 /// stop(). Ownership: the thread, the member and the logger must outlive the transport.
 class Transport {
  public:
-  /// For each peer, and for the way from the loops to the I/O thread.
+  /// The limit for the messages that wait for one peer, and for those that wait between send() and the I/O thread.
   static constexpr std::size_t kMostWaitingBytes = 64u << 20;
-  /// Strangers that know the cluster id could otherwise use up the memory.
+  /// The limit for remotes. Without it, anybody who knows the cluster id could use up the memory.
   static constexpr std::size_t kMostRemotes = 64;
 
   struct Options {
     raft::NodeId id = raft::kNone;
     std::uint64_t cluster_id = 0;
-    /// As `/version` reports it. etcd accepts peers from the version of its cluster on.
+    /// The version that `/version` reports. etcd accepts a peer whose version is at least the version of the cluster.
     std::string version = "3.7.4";
     /// The advertised URLs of this member, by which peers that do not know it can reach it.
     std::vector<std::string> peer_urls{};
@@ -68,32 +68,32 @@ class Transport {
 
   /// Answers the requests of peers: /raft, /raft/stream/…, /raft/snapshot, /raft/snapshot/rows and /raft/probing.
   void serve(net::HttpServer& http);
-  /// The times and sizes of etcd's peer port.
+  /// The timeouts and size limits of etcd's peer port.
   static net::Limits listener_limits();
 
-  /// Sends each message to the member in its field `to`. Messages to unknown members are dropped. A MsgSnap does not belong here,
-  /// but to send_snapshot().
+  /// Sends each message to the member in its field `to`. Messages to unknown members are dropped. Do not pass a MsgSnap
+  /// here; use send_snapshot().
   void send(std::vector<raft::Message> messages);
-  /// Sends a database, whose metadata are in `message`. The caller writes it to the result, in the given form.
+  /// Sends a database, whose metadata are in `message`. The caller writes the database to the returned stream, in the given form.
   std::unique_ptr<OutgoingDatabase> send_snapshot(raft::Message message, DatabaseForm form);
-  /// The best form that the other member takes, by what it has said last. Ask before each database.
+  /// The best form that the other member accepts, according to its latest headers. Ask again before sending each database.
   DatabaseForm form_taken_by(raft::NodeId id) const;
 
-  /// These follow the membership of the cluster. Changes take effect in the order of the calls, also towards send().
+  /// Call these when the membership changes. These calls and those of send() take effect in the order in which they are made.
   void add_peer(raft::NodeId id, std::vector<std::string> urls);
   void update_peer(raft::NodeId id, std::vector<std::string> urls);
   void remove_peer(raft::NodeId id);
-  /// For a new member, before it has applied the entries that make the others its peers.
+  /// Lets a new member reach another one before it has applied the entry that makes that member its peer.
   void add_remote(raft::NodeId id, std::vector<std::string> urls);
 
-  /// Since when messages have passed between this member and the peer. Empty while they do not. The rules for changes of the
-  /// membership ask for it.
+  /// The time since which messages have passed between this member and the peer. It is empty while none pass. The
+  /// server uses it to decide whether a membership change is safe.
   std::optional<base::Instant> active_since(raft::NodeId id) const;
-  /// One element for each peer and remote that there has been, sorted by id.
+  /// One element for each present or former peer and remote, sorted by id.
   std::vector<PeerNumbers> numbers() const;
 
-  /// Closes all connections to peers. Afterwards, no function of the member runs any more, and all other functions do nothing. It
-  /// can be called again. Do not call it in the I/O thread.
+  /// Closes all connections to peers. Afterwards, the transport no longer calls the LocalMember, and its other
+  /// functions do nothing. stop() can be called again. Do not call it in the I/O thread.
   void stop();
 
  private:

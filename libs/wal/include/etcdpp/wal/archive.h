@@ -29,7 +29,7 @@ struct Moment {
 inline constexpr const char* kMomentsFile = "moments";
 /// "2026-03-01T12:00:00.250Z 4711 1234\n": time, index and revision.
 std::string moment_line(const Moment& moment);
-/// Reads a line without its end. The result is empty if it is anything else, such as a line that a crash has cut off.
+/// Parses a line without its newline. The result is empty if the line is malformed, for example because a crash has cut it off.
 std::optional<Moment> parse_moment_line(std::string_view line);
 /// Visits the moments of a file in their order. Other lines are skipped. Memory: 256 KiB. Errors: those of the system.
 base::Result<> visit_moments(base::Env& env, const std::string& path, const std::function<void(const Moment&)>& visit);
@@ -37,14 +37,14 @@ base::Result<> visit_moments(base::Env& env, const std::string& path, const std:
 /// What an archive must know about a complete segment.
 struct SegmentFacts {
   Metadata owner;
-  /// The running checksum of the log before and after the segment. Two segments follow each other if these are equal.
+  /// The running checksum of the log before and after the segment. A segment's first_checksum is the last_checksum of its predecessor.
   std::uint32_t first_checksum = 0;
   std::uint32_t last_checksum = 0;
-  /// The log lacks some entries, because a snapshot has taken their place. Only a database that has applied the entry with
-  /// this index can go on with the segment. The index is 0 if no entry is missing.
+  /// If the log lacks some entries because a snapshot has replaced them, the segment can be replayed only onto a
+  /// database that has applied the entry with this index. The index is 0 if no entry is missing.
   std::uint64_t needed_database = 0;
 };
-/// Reads a segment from its first byte to the last. `path` may have any name; `id` is what the name of the segment says.
+/// Reads a whole segment. `path` may have any name; `id` holds the two numbers from the segment's original name.
 /// Errors: kCrcMismatch, kBadRecord and kUnexpectedEof if the segment is damaged or incomplete, and those of the system.
 base::Result<SegmentFacts> read_segment(base::Env& env, const std::string& path, const SegmentId& id);
 /// The running checksum before a segment, which its first record repeats.

@@ -13,7 +13,7 @@ namespace etcdpp::wal {
 template <typename Source>
 class Window {
  public:
-  /// Begins to read `source`, which must live until the next call of attach() or the end of the window. Call it again
+  /// Begins to read `source`, which must live until the next attach() or until the window is destroyed. Call attach() again
   /// with the same file to see what was written in the meantime.
   base::Result<> attach(Source& source) {
     source_ = &source;

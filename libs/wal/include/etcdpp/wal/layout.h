@@ -8,7 +8,7 @@
 
 namespace etcdpp::wal {
 
-/// The names of files and directories in a data directory, and in an archive. They are etcd's (docs/formats/wal.md, docs/formats/snap.md).
+/// The names in a data directory and in an archive. Files that etcd also has keep its names (docs/formats/wal.md, docs/formats/snap.md).
 
 /// `<data-dir>/member`, `…/member/wal`, `…/member/snap` and `…/member/etcdpp`.
 std::string member_directory(std::string_view data_dir);
@@ -44,7 +44,7 @@ std::optional<SnapshotId> parse_snapshot_file_name(std::string_view name);
 std::string database_snapshot_name(std::uint64_t index);
 std::optional<std::uint64_t> parse_database_snapshot_name(std::string_view name);
 
-/// The directory of a chapter in an archive (archive.h). Whatever breaks the sequence of a log begins the next chapter.
+/// The directory of a chapter in an archive (archive.h). Any break in the sequence of segments begins a new chapter.
 struct ChapterId {
   std::uint64_t cluster_id = 0;
   std::uint64_t member_id = 0;
@@ -55,7 +55,7 @@ struct ChapterId {
 std::string chapter_name(const ChapterId& id);
 std::optional<ChapterId> parse_chapter_name(std::string_view name);
 
-/// "%016x.db": a database that has applied this entry, as `snapshot save` writes it.
+/// "%016x.db": a database that has applied the entries up to `index`, in the format of `snapshot save`.
 std::string archived_database_name(std::uint64_t index);
 std::optional<std::uint64_t> parse_archived_database_name(std::string_view name);
 

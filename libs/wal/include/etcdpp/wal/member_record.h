@@ -6,8 +6,8 @@
 
 namespace etcdpp::wal {
 
-/// A member of the cluster, as the log entry that adds it, its row in bucket `members`, and the snapshot files describe
-/// it.
+/// The description of a cluster member. It is stored in the log entry that adds the member, in the member's row in the
+/// bucket `members`, and in the snapshot files.
 struct MemberRecord {
   std::uint64_t id = 0;
   std::vector<std::string> peer_urls;

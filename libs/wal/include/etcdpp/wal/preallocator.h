@@ -15,8 +15,8 @@
 
 namespace etcdpp::wal {
 
-/// Creates the file of the next segment before it is needed. It is named `0.tmp` or `1.tmp` in turn, is locked, and has
-/// all of its blocks. The log then only renames it when it starts a new segment, instead of allocating 64 MB.
+/// Creates the file of the next segment before it is needed. The file is named `0.tmp` or `1.tmp` in turn, and is locked
+/// and fully allocated. To start a new segment, the log then only renames this file, instead of allocating 64 MB.
 ///
 /// The `wal-prealloc` thread, or the simulator, calls step(). The Wal calls take().
 /// Threads: step(), wait() and take() may run at the same time. take() waits for a running step().
@@ -63,7 +63,7 @@ class Preallocator {
   std::optional<Prepared> ready_ ETCDPP_GUARDED_BY(mutex_);
   bool making_ ETCDPP_GUARDED_BY(mutex_) = false;
   bool failed_ ETCDPP_GUARDED_BY(mutex_) = false;
-  std::uint64_t count_ = 0;  // whoever has set making_
+  std::uint64_t count_ = 0;  // used only by the thread that has set making_
 };
 
 }  // namespace etcdpp::wal

@@ -17,7 +17,7 @@ namespace etcdpp::wal {
 ///     Record: protobuf {1 type varint, 2 crc varint, 3 data bytes}; type and crc are always present.
 ///     CRC:    one CRC-32C runs over the data bytes of all records of a log. Each record stores the value after its own data.
 ///
-/// The functions have an answer for any bytes, and never read outside their argument.
+/// The functions accept any bytes as input, and never read outside their argument.
 
 inline constexpr std::size_t kLengthWordSize = 8;
 inline constexpr std::size_t kSectorSize = 512;
@@ -52,9 +52,9 @@ std::optional<Record> decode_record(base::BytesView bytes);
 /// The size of the whole frame for `data_size` bytes of data and this checksum, with length word and padding.
 std::size_t frame_size(RecordType type, std::uint32_t crc, std::size_t data_size);
 
-/// Whether a crash can have torn this record. This is so if, between two 512-byte boundaries of the *file*, some part
-/// of the record contains only zeros. `body_offset` is the position of the record in the file. Only the last segment
-/// can have a torn record.
+/// Whether a crash can have torn this record. The record is split at the 512-byte boundaries of the *file*, and counts
+/// as torn if one of the pieces contains only zeros. `body_offset` is the position of the record in the file. Only the
+/// last segment can have a torn record.
 bool is_torn(std::uint64_t body_offset, base::BytesView body);
 
 }  // namespace etcdpp::wal

@@ -19,8 +19,8 @@ namespace etcdpp::wal {
 /// Raft snapshot files, `member/snap/<term>-<index>.snap`. They contain the conf state, the index, the term, and a
 /// document with the membership that etcd 3.6 and older load (docs/formats/snap.md).
 ///
-/// No start of etcdpp needs them, because it uses the snapshot markers in the log. They are written for etcd's tools,
-/// and for a way back to etcd 3.6.
+/// etcdpp does not need them to start, because it uses the snapshot markers in the log. They are written for etcd's
+/// tools, and for a downgrade to etcd 3.6.
 /// Threads: one writer at a time. Durability: the file and its name are on disk when the call returns.
 
 /// How long the parts of write_snapshot_file() have taken, measured with `clock`.

@@ -67,14 +67,14 @@ struct ReadResult {
 /// The write-ahead log: entries, hard states and snapshot markers in segments of 64 MB, byte for byte in etcd's format.
 /// Hop 7 of a Put.
 ///
-/// The log loop calls append() for everything that has gathered, and then sync() once. After that, the messages that
-/// depend on it may leave.
+/// The log loop calls append() for all waiting entries and hard states, and then sync() once. After that, the messages
+/// that depend on those records may be sent.
 ///
 /// Threads: one owner. Only preallocator() may be used by another thread at the same time.
-/// Durability: nothing is durable before sync() or save_snapshot() has returned. save() syncs only where etcd's rule
-/// asks for it: a hard state that changes only the commit index may be lost in a crash.
+/// Durability: nothing is durable before sync() or save_snapshot() has returned. save() syncs only if needs_sync() is
+/// true, so a hard state that changes only the commit index may be lost in a crash.
 /// Errors: after a failed write or sync, every later call returns kPoisoned and does nothing. A failed fsync is never
-/// repeated; the member stops, and reads the log again at its next start. etcd: server/storage/wal, with two intended
+/// repeated; the member stops, and reads the log again at its next start. The class follows etcd's server/storage/wal, with two
 /// differences. Type, term and index of entries, and all fields of hard states and markers, are always written, because
 /// etcd 3.7's own dump tool crashes if they are absent. And a log that has lost synced data is refused.
 ///
@@ -106,9 +106,9 @@ class Wal {
   /// fit is written to the file. There is no allocation per entry. Nothing is durable yet.
   base::Result<> append(const raft::HardState& hard_state, std::span<const raft::Entry> entries);
 
-  /// Whether sync() is necessary before anybody may hear of what was appended: there are entries, or a new term or
-  /// vote, or the segment is full. It is also necessary when a change of the members becomes committed: a removed leader
-  /// goes away, and if the member that is left forgot the commit, it would wait for the vote of that leader for ever.
+  /// Whether sync() must run before the appended records are acknowledged: there are entries, or a new term or vote, or the
+  /// segment is full. A sync is also necessary when a membership change becomes committed. A removed leader shuts down, and
+  /// if the remaining member lost that commit index in a crash, it would wait for the vote of that leader for ever.
   bool needs_sync() const;
 
   /// Makes everything durable that was appended, with one write and one fdatasync. Starts a new segment if this one is
@@ -118,15 +118,15 @@ class Wal {
   /// Calls append(), and then sync() if needs_sync() is true. This is etcd's Save.
   base::Result<> save(const raft::HardState& hard_state, std::span<const raft::Entry> entries);
 
-  /// Adds the marker of a snapshot from another member to the buffer. The log continues behind it, so a hard state with
-  /// commit ≥ its index must follow before the entries. If a crash leaves only the marker, it does not count.
+  /// Adds the marker of a snapshot from another member to the buffer. The log continues after the marker, so a hard state
+  /// with commit ≥ its index must follow before any entries. If a crash leaves only the marker, the next start ignores it.
   base::Result<> append_snapshot(const SnapshotMarker& marker);
 
   /// Appends the marker and syncs. The snapshot file or the database to which it refers must be durable before. To
   /// release the segments before S, write a hard state with commit ≥ S, then this marker, and then call release_to(S).
   base::Result<> save_snapshot(const SnapshotMarker& marker);
 
-  /// Unlocks the segments that a start at `index` does not read. purge_segments() may then delete them.
+  /// Unlocks the segments that are not needed to read the log from `index` on. purge_segments() may then delete them.
   base::Result<> release_to(std::uint64_t index);
 
   /// Writes what is in the buffer, syncs and closes the files. The destructor closes them without writing, like a
@@ -177,7 +177,7 @@ class Wal {
   /// The index of the newest entry or marker. The name of the next segment contains the index after it.
   std::uint64_t newest_index_ = 0;
   raft::HardState last_state_;
-  /// The last entry that changes the members, until a hard state commits it. 0: none.
+  /// The index of the last conf-change entry, until a hard state commits it. It is 0 if there is none.
   std::uint64_t uncommitted_change_ = 0;
   bool must_sync_ = false;
   bool poisoned_ = false;
@@ -195,11 +195,11 @@ bool exists(base::Env& env, const std::string& directory);
 base::Result<Metadata> read_metadata(base::Env& env, const std::string& directory);
 
 /// The markers at or below the commit index of the last hard state, the oldest first. It reads every segment without
-/// locks. The newest one is read from the device, because a failed sync may have left other data in memory. A torn tail
+/// locks. The newest segment is read from the device, because a failed sync may have left other data in the page cache. A torn tail
 /// is tolerated, but not a wrong checksum.
 base::Result<std::vector<SnapshotMarker>> valid_snapshots(base::Env& env, const std::string& directory);
 
-/// The last of these markers, with which a start begins. Its index is 0 if there is none. It reads in the same way, but
+/// The last marker of valid_snapshots(), or one with index 0 if there is none. It reads the log in the same way, but
 /// from the newest segment backwards, and only up to the segment that has the marker. This is possible because every
 /// segment repeats the hard state at its beginning.
 base::Result<SnapshotMarker> newest_snapshot(base::Env& env, const std::string& directory);

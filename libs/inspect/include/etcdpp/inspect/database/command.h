@@ -36,9 +36,9 @@ struct Options {
   std::int64_t revision = 0;  ///< 0 means the current revision
   bool full = false;
   bool raw = false;
-  bool salvage = false;  ///< also read what the trees have lost
+  bool salvage = false;  ///< also read rows that the damaged trees no longer reach
   bool deleted = false;  ///< `get` shows the last value of a deleted key
-  kubernetes::Secrets secrets = kubernetes::Secrets::kStarred;  ///< only YAML stars them
+  kubernetes::Secrets secrets = kubernetes::Secrets::kStarred;  ///< only YAML output masks Secrets
   bool snapshot = false;
   std::string bbolt;
   std::int64_t depth = 2;
@@ -46,7 +46,7 @@ struct Options {
   std::int64_t top = 10;
 };
 
-/// What a command works with. Whoever reads a damaged row counts it here, and the exit code becomes kDamage.
+/// What a command works with. The command counts each damaged row here, which makes the exit code kDamage.
 struct Context {
   base::Env& env;
   Printer& printer;
@@ -56,7 +56,7 @@ struct Context {
   std::uint64_t undecodable = 0;
 
   base::Result<std::unique_ptr<Source>> open(const std::string& path) const { return open_source(env, path); }
-  /// Visitors return this. It is an error, which ends the scan, once nobody reads the output any more.
+  /// Row visitors return this result. Once the output is closed, the result is enough(), which ends the scan.
   base::Result<> go_on() const { return printer.out().closed() ? base::Result<>(enough()) : base::Result<>(); }
 };
 

@@ -11,7 +11,7 @@
 
 namespace etcdpp::inspect::database {
 
-/// What programs do with the file of a database, instead of showing it to people: they ask what it has, and copy its rows.
+/// These functions let a program examine a database file and copy its rows. Unlike the commands, they print no results.
 ///
 /// All functions accept files of etcdpp and etcd, only read them, and take no lock. `path` is as for open_source(). Threads: one.
 /// Errors: those of Source, bolt and the system.
@@ -25,7 +25,7 @@ struct MemberRow {
 
 /// What a database says about itself, and whether it is sound.
 struct FileState {
-  /// Only databases of etcdpp name their owner.
+  /// Only databases of etcdpp store these ids.
   std::optional<std::uint64_t> cluster_id, member_id;
   /// The last entry that was applied.
   std::uint64_t consistent_index = 0;
@@ -34,22 +34,22 @@ struct FileState {
   std::vector<MemberRow> members;
   /// The first thing that is wrong with the file, or empty.
   std::string damage;
-  /// Somebody writes to the file, so nobody can tell whether it is sound.
+  /// Another process is writing to the file, so the check could not tell whether the file is sound.
   bool in_use = false;
 };
 
-/// Reads the whole file. A damaged file is no error as long as anything of it can be read.
+/// Reads the whole file. Damage is not an error as long as some part of the file can be read.
 base::Result<FileState> state_of_file(base::Env& env, const std::string& path, base::ProgressBar& progress);
 
 struct KeyCount {
   std::int64_t revision = 0;
-  /// The keys that exist at this revision, as a member answers it. (`snapshot status` also counts the row that a raised revision leaves.)
+  /// The number of keys at this revision, as a member reports it. (`snapshot status` also counts the row that a revision bump adds.)
   std::uint64_t keys = 0;
 };
 /// Memory: about 100 bytes for each key.
 base::Result<KeyCount> count_keys(base::Env& env, const std::string& path, base::ProgressBar& progress);
 
-/// Writes all rows into a new bbolt database. With `snapshot`, it is one that `snapshot restore` accepts.
+/// Writes all rows into a new bbolt database. With `snapshot`, the file is a snapshot that `snapshot restore` accepts.
 base::Result<> export_file(base::Env& env, const std::string& path, const std::string& to, bool snapshot, base::ProgressBar& progress);
 
 /// Does the same with a damaged database, as far as its rows can be read (`mvccdump salvage`).

@@ -15,13 +15,13 @@ namespace etcdpp::inspect::database {
 struct KeyChange {
   mvcc::Revision at;
   bool deleted = false;
-  /// The key with its new state. After a deletion, only `key` counts.
+  /// The key with its new state. After a deletion, only `kv.key` is valid.
   mvcc::KeyValue kv;
-  /// How often the key had been created, if that is known.
+  /// The generation of the key that this change belongs to, if it is known. The oldest generation in the database is 1.
   std::optional<std::uint64_t> generation{};
-  /// Whether to show the key, because there are several.
+  /// Whether to show the key, because the output covers several keys.
   bool with_key = false;
-  /// A member tells only the main revision. The record then has the size of the value, too.
+  /// The change comes from a running member, which reports only the main revision. The output then also shows the size of the value.
   bool from_member = false;
 };
 

@@ -12,11 +12,11 @@
 
 namespace etcdpp::inspect::database {
 
-/// A table for people, without any bytes that control a terminal, one JSON object per line, or documents of YAML. In
-/// YAML, the commands that show values decode the objects of Kubernetes.
+/// The output format: a table for people (without bytes that control a terminal), one JSON object per line, or YAML
+/// documents. In YAML, the commands that show values decode Kubernetes objects.
 enum class Format { kTable, kJson, kYaml };
 
-/// One named value of a record.
+/// A Field is one named value of a record. The following structs are types that the value can have.
 ///
 /// In JSON, Data is a string if it is valid UTF-8. Otherwise it is hexadecimal, and its name is `<name>_hex`. An Id is
 /// hexadecimal text, as etcd prints it. None is left out.
@@ -51,7 +51,7 @@ Field field_if(bool there, const char* name, Value value) {
   return field;
 }
 
-/// Writes the records of a command in either format. All records of a table have the same fields.
+/// Writes the records of a command in one of the three formats. All records of a table have the same fields.
 ///
 /// The first records decide the widths of the columns, so that a long table can be written while it is being read.
 class Printer {

@@ -76,7 +76,7 @@ struct SavedRow {
   bool in_damaged_range = false;
 };
 using SavedRowVisitor = std::function<base::Result<>(const SavedRow& row)>;
-/// The totals of all rows in the trees. They are compared with what else the file says.
+/// The totals of all rows in the trees. Source::contradictions() compares them with other data of the file.
 struct RowTotals {
   std::uint64_t rows = 0;
   std::uint64_t bytes = 0;
@@ -98,8 +98,8 @@ class Source {
   virtual const std::string& path() const = 0;
   virtual base::Result<FileFacts> facts() = 0;
   virtual base::Result<PageCheck> check_pages() = 0;
-  /// Compares the rows with other data of the file, which may show that rows are missing. A tree that was emptied, or
-  /// replaced by a part of itself, looks valid without this.
+  /// Compares the rows with other data of the file, which may show that rows are missing. Without this check, a tree
+  /// that was emptied, or replaced by a part of itself, would look valid.
   virtual base::Result<std::vector<Problem>> contradictions(const RowTotals& totals) = 0;
   /// The names of buckets that etcd does not know.
   virtual base::Result<std::vector<base::Bytes>> foreign_buckets() = 0;
@@ -127,16 +127,16 @@ class Source {
 /// lost ones.
 base::Result<SalvageOutcome> salvage(base::Env& env, const std::string& path, Engine engine, const SavedRowVisitor& visit);
 
-/// Visits the trees of bucket `key` of earlier commits, one after the other. Each is given as its rows at or below
-/// revision `compacted`. Only trees are visited that are still valid, and whose commit had finished the same
-/// compaction. A tree that had already lost rows at that commit has fewer rows than others.
+/// Visits the trees that earlier commits had for bucket `key`. For each tree, the visitor receives the revisions of its
+/// rows up to `compacted`. A tree is visited only if it is still valid and its commit had finished the same compaction.
+/// A tree that had already lost rows at that commit has fewer rows than the others.
 using EarlierTreeVisitor = std::function<void(std::vector<mvcc::Revision> rows)>;
 base::Result<> find_earlier_trees(base::Env& env, const std::string& path, Engine engine, std::int64_t compacted, const EarlierTreeVisitor& visit);
 
-/// Finds the database file that a path means. The path is the file itself, or a directory at or above it.
+/// Finds the database file for a path. The path is the file itself, its directory, or a directory above that one.
 base::Result<std::string> find_database(base::Env& env, const std::string& path);
-/// Finds out which program's format a file has. If both meta pages are damaged, the other pages tell it. The result is
-/// empty if the file has neither format.
+/// Detects whether a file has the format of etcdpp or of etcd. If both meta pages are damaged, it examines the other
+/// pages. The result is empty if the file has neither format.
 base::Result<std::optional<Engine>> detect_engine(base::Env& env, const std::string& file);
 /// Calls find_database(), and opens the file.
 base::Result<std::unique_ptr<Source>> open_source(base::Env& env, const std::string& path);

@@ -13,8 +13,8 @@
 
 namespace etcdpp::inspect::log {
 
-/// What waldump does: answers questions about the logs of etcd and etcdpp, however damaged they are, and also while
-/// their member runs.
+/// These functions implement waldump. They inspect the logs of etcd and etcdpp, even if a log is damaged or its member
+/// is running.
 ///
 /// Only salvage() writes, into its own directory. All other functions open files through a type that cannot write, and
 /// lock nothing. Every frame is shown with its position, its checksum and its own verdict. Damage is skipped, so that
@@ -27,14 +27,14 @@ namespace etcdpp::inspect::log {
 /// `paths` are data directories, log directories or single segments. Consecutive segments of one directory form one
 /// log. An error means that nothing could be read at all.
 
-/// How a log ends. The values are the exit codes of the process. They tell what etcd would do, and a little more.
+/// How a log ends, and so what etcd would do with it at a start. The values are the exit codes of the process.
 enum class Ending {
-  kIntact = 0,         ///< at a zero length word or the end of the file, with nothing after it
+  kIntact = 0,         ///< at a frame length of zero or at the end of the file, with nothing after it
   kUnreadable = 1,     ///< the device could not read a part of it; the rest is reported
   kTornTail = 3,       ///< within a frame, as after a crash: etcd and etcdpp cut it off at their next start
   kDamaged = 4,        ///< a broken frame that no crash explains, or missing records: etcd and etcdpp do not start
-  kHiddenData = 5,     ///< at a zero length word, but data follows: etcd starts and loses it
-  kContradiction = 6,  ///< all frames are valid, but records contradict each other; no start would notice
+  kHiddenData = 5,     ///< at a frame length of zero, but data follows: etcd starts and loses that data
+  kContradiction = 6,  ///< all frames are valid, but records contradict each other; a starting member would not notice
   kParts = 7,          ///< diff(): the two logs have different entries at one index
 };
 const char* to_string(Ending ending);
@@ -48,7 +48,7 @@ using Sink = std::function<bool(base::BytesView)>;
 struct DumpHooks {
   /// Called from time to time with the number of bytes read so far, and the total.
   std::function<void(std::uint64_t done, std::uint64_t total)> progress;
-  /// Called when the end of a file looks broken, because somebody may be writing to it. If so, the hook waits a moment
+  /// Called when the end of a file looks broken. If another process may be writing to the file, the hook waits a moment
   /// (about 20 ms) and returns true. The end is then read again, but only a few times.
   std::function<bool(const std::string& path)> settle;
   /// Waits until it is worthwhile to look for new records (about 100 ms). It returns false to stop following.
@@ -61,7 +61,7 @@ struct Style {
   /// Writes a document in YAML for each put and deletion, with the objects of Kubernetes decoded. The verdict is a
   /// comment. Only dump() and history() can do this.
   bool yaml = false;
-  kubernetes::Secrets secrets = kubernetes::Secrets::kStarred;  ///< only YAML stars them
+  kubernetes::Secrets secrets = kubernetes::Secrets::kStarred;  ///< only YAML output masks Secrets
   /// Writes text with colours for a terminal.
   bool color = false;
   /// Shows values in full. Otherwise, text shortens values above 64 bytes. JSON never shortens them.
@@ -80,8 +80,8 @@ struct DumpOptions {
   bool show_damaged = false;
   /// Shows only this many frames, the last ones that pass the filter. 0 means all.
   std::uint64_t last = 0;
-  /// Shows only what a start would read: the entries above the newest snapshot marker, and the records from that marker
-  /// on.
+  /// Shows only what a starting member would read: the entries above the newest snapshot marker, and the records from
+  /// that marker on.
   bool since_snapshot = false;
   /// Continues with new records, also in new segments, until hooks.wait returns false. This works for a single log
   /// only.
@@ -96,8 +96,8 @@ base::Result<Ending> dump(base::Env& env, std::span<const std::string> paths, co
 /// markers, and shows the verdict.
 base::Result<Ending> verify(base::Env& env, std::span<const std::string> paths, const Style& style, const DumpHooks& hooks, const Sink& out);
 
-/// Shows for each kind of entry the count, the bytes, and the rate along the index. It also shows the largest requests,
-/// the prefixes with the most writes, the leaders and the conf changes.
+/// Shows for each kind of entry the count, the bytes, and the distribution over the log. It also shows the largest
+/// requests, the prefixes with the most writes, the leaders and the conf changes.
 base::Result<Ending> summarise(base::Env& env, std::span<const std::string> paths, const Filter& filter, const Style& style,
                                const DumpHooks& hooks, const Sink& out);
 
@@ -113,8 +113,8 @@ base::Result<Ending> diff(base::Env& env, const std::string& path, const std::st
 /// Writes every readable record into a new, valid log, and reports what was lost. The directory `target` must be absent
 /// or empty. Payloads are copied unchanged. The result is kIntact if nothing was lost.
 ///
-/// All frames with a correct checksum are kept. Also kept are frames after a gap, where the checksum cannot be
-/// verified, records of which only the length word is damaged, and what follows a zero length word. Entries are never
+/// All frames with a correct checksum are kept. So are frames after a gap, whose checksum cannot be verified, records
+/// of which only the frame length is damaged, and frames that follow a frame length of zero. Entries are never
 /// invented. Where entries are missing, a snapshot marker with the index of the last missing entry is written, so that
 /// a member whose database has applied that entry can continue. This works for a single log only.
 base::Result<Ending> salvage(base::Env& env, std::span<const std::string> paths, const std::string& target, const Style& style,

@@ -4,9 +4,9 @@
 
 namespace etcdpp::inspect::log {
 
-/// Why a question about a log has no answer. The errors of the log's reader are in etcdpp/wal/errc.h.
+/// Why a log could not be inspected. The errors of the log's reader are in etcdpp/wal/errc.h.
 enum class Errc {
-  /// A filter asks for something that no record has, or several logs were given where only one is possible.
+  /// A filter names an unknown type or kind, or several logs were given where only one is possible.
   kBadFilter = 1,
   /// The output directory of salvage() already contains files.
   kTargetExists,
