@@ -165,7 +165,7 @@ bool Connection::write_out(std::string_view bytes) {
   socket_is_slow_ = sent < bytes.size();
   if (sent == bytes.size()) {
     if (from_unsent) {
-      unsent_ = std::string();
+      std::string().swap(unsent_);
       unsent_offset_ = 0;
     }
     return true;

@@ -62,7 +62,7 @@ void Http2Call::hold(std::string_view bytes) {
   held_.append(bytes);
   count_request_memory();
   if (!session_->held_requests().has_room()) {
-    held_ = std::string();
+    std::string().swap(held_);
     fail_receive(StatusCode::kResourceExhausted, "etcdserver: too many requests wait until earlier answers are read");
   }
 }
