@@ -154,7 +154,7 @@ void GatewayCall::resume_producer() {
 void GatewayCall::send_waiting() {
   while (!waiting_.empty()) {
     Message& message = waiting_.front();
-    if (!std::exchange(message.begun, true)) response_.begin_message(message.producer ? kPiece : waiting_bytes_);
+    if (!std::exchange(message.begun, true)) response_.begin_message(message.producer || !message.tail.empty() ? kPiece : waiting_bytes_);
     const auto sent = send_part(message);
     if (!sent) return abort(sent.error());
     if (!*sent) break;
@@ -173,8 +173,14 @@ std::expected<bool, net::Status> GatewayCall::send_part(Message& message) {
   };
   const auto malformed = [] { return std::unexpected(net::Status{net::StatusCode::kInternal, "etcdserver: the answer has no form in JSON"}); };
   if (!write(std::exchange(message.head, {}))) return malformed();
-  for (const net::SharedPiece& part : std::exchange(message.tail, {}))
-    if (!write(part.view())) return malformed();
+  // Other calls share these pieces, but not their JSON. So they are converted only as the client reads.
+  while (message.tail_sent < message.tail.size()) {
+    if (response_.pending_bytes() >= kMostAhead) {
+      response_.flush();
+      return false;
+    }
+    if (!write(message.tail[message.tail_sent++].view())) return malformed();
+  }
   char piece[kPiece];
   while (message.producer_left > 0) {
     if (response_.pending_bytes() >= kMostAhead) return false;

@@ -34,9 +34,9 @@ net::Status too_large(std::size_t bytes, std::size_t most);
 
 /// A call that came as JSON over HTTP.
 ///
-/// A message that the handler sends becomes JSON at once, and waits in the exchange. A message from a producer becomes
-/// JSON while the client takes it, and what follows it waits in protobuf's format. So the limits of the connection for
-/// unread answers and idle clients also hold for calls of the gateway.
+/// A message that the handler sends becomes JSON at once, and waits in the exchange. Shared pieces and messages from a
+/// producer become JSON while the client takes them, and what follows waits in protobuf's format. So the limits of the
+/// connection for unread answers and idle clients also hold for calls of the gateway.
 ///
 /// Life: start() creates the object, which destroys itself when the response has ended and no CallRef is left. It does so
 /// in a task of its own, so its functions can end the call and continue. Threads: that of the exchange.
@@ -85,6 +85,7 @@ class GatewayCall final : public net::GrpcCall, private net::Timer {
     std::vector<net::SharedPiece> tail;
     std::unique_ptr<net::MessageProducer> producer;
     std::uint64_t producer_left = 0;
+    std::size_t tail_sent = 0;
     bool begun = false;
   };
 

@@ -248,7 +248,9 @@ void Http2Call::send_message(std::string message) { send_message(std::move(messa
 
 void Http2Call::send_message(std::string head, std::vector<SharedPiece> tail) {
   if (done()) return;
-  if (encoding_ == Encoding::kGzip) {
+  // Compressing many shared pieces would hold the thread, and leave a private copy. gRPC lets each message choose.
+  constexpr std::size_t kMostCompressedPieces = 64;
+  if (encoding_ == Encoding::kGzip && tail.size() <= kMostCompressedPieces) {
     for (const SharedPiece& part : tail) head.append(part.view());
     tail.clear();
     if (GrpcObserver* observer = session_->server().observer()) observer->on_sent(*method_, head.size(), thread_.io().index());
