@@ -390,7 +390,8 @@ void WatchHub::feed(std::vector<Watcher*>& group, std::span<const RevisionEvents
           continue;
         }
         deliver(touched, revisions, header);
-        given += touched.bytes;
+        // The previous values have been read for the whole group. Another round would read them again.
+        given += touched.bytes - touched.previous_bytes;
         if (touched.cut != 0) given_to = touched.cut - 1;
       }
       watcher->next = std::max(watcher->next, given_to + 1);
@@ -415,6 +416,7 @@ std::size_t WatchHub::match(const WatcherSet& set, std::span<const RevisionEvent
     const std::int64_t revision = revisions[r].revision();
     for (std::uint32_t e = 0; e < revisions[r].size(); ++e) {
       const Event event = revisions[r][e];
+      std::optional<std::size_t> previous_size;
       set.match(event.key, [&](void* entry) {
         Watcher& watcher = *static_cast<Watcher*>(entry);
         if (revision < watcher.next || watcher.filtered(event)) {
@@ -440,10 +442,9 @@ std::size_t WatchHub::match(const WatcherSet& set, std::span<const RevisionEvent
         touched.bytes += event.encoded.size();
         // A small event can have a large previous value. Once the room is exceeded, the exact size no longer matters.
         if (watcher.prev_kv && !event.creates && touched.bytes <= touched.room) {
-          const std::size_t known = previous_.size();
-          const std::size_t bytes = previous_value(revisions[r], e).size();
-          touched.bytes += bytes;
-          if (previous_.size() > known) previous_bytes += bytes;
+          if (!previous_size) previous_bytes += previous_size.emplace(previous_value(revisions[r], e).size());
+          touched.bytes += *previous_size;
+          touched.previous_bytes += *previous_size;
         }
         ++touched.count;
         matches_.push_back({watcher.slot, r, e});

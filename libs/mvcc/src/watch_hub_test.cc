@@ -340,7 +340,7 @@ TEST_CASE("watch hub: previous values count towards the size of a response") {
 TEST_CASE("watch hub: events that a filter drops count towards the work of a step") {
   WatchHubOptions options;
   options.matches_per_revision = 100;
-  Hub h(options);
+  Hub h({}, options);
   FakeSink sink;
   auto& stream = h.hub.open(sink, h.now);
   for (int i = 0; i < 10; ++i) h.hub.create(stream, {.range = KeyRange::single("k"), .no_put = true});

@@ -98,6 +98,7 @@ struct WatchHub::Touched {
   std::uint32_t count;
   std::uint32_t revisions;
   std::size_t bytes;
+  std::size_t previous_bytes = 0;  ///< the part of `bytes` that previous values take
   std::size_t room;   ///< the room in its stream when the first event was found
   std::int64_t last;  ///< the last revision with a match
   std::int64_t cut;   ///< the first revision that must wait for the next response; 0 if there is none

@@ -205,7 +205,10 @@ void PrimaryLessor::propose_revocations() {
   // These renewals came in time, and wait until this member knows that it still leads, or until apply has caught up.
   std::unordered_set<lease::LeaseId> renewing;
   for (const Renewal& renewal : waiting_for_confirmation_) renewing.insert(renewal.id);
-  const auto spared = [&](lease::LeaseId id) { return renewing.contains(id) || waiting_for_apply_.contains(id); };
+  const auto spared = [&](lease::LeaseId id) {
+    // Once a renewal has turned out to be too late, those behind it must not keep the lease alive.
+    return (renewing.contains(id) || waiting_for_apply_.contains(id)) && !waiting_for_revoke_.contains(id);
+  };
   while (!refused_ && bytes_in_flight_ < kMaxBytesInFlight) {
     const auto expired = ports_.lessor->take_expired(ticked_at_, kRevocationsAtOnce, spared);
     for (const lease::LeaseId id : expired) {

@@ -50,7 +50,7 @@ class Server {
     /// The transport to the other members, for tests with several members in one process. If it is null, the server uses sockets
     /// (--listen-peer-urls).
     Peers* peers = nullptr;
-    /// Called before the threads start, if `peers` is set.
+    /// Called before the threads start, so that the owner of `peers` can connect them to the member.
     std::function<void(PeerPort)> on_peer_port = {};
   };
   /// Opens the data directory, binds the listeners and starts the member. It serves clients as soon as it has published
