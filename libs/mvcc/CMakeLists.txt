@@ -3,7 +3,7 @@ etcdpp_add_library(mvcc
     src/compaction.cc src/compaction_hashes.cc src/errc.cc src/event_log.cc src/hash_kv.cc src/history_reader.cc src/index_compaction.cc src/index_memory.cc src/index_merge.cc src/index_node.cc
     src/index_root.cc src/key_index.cc src/key_value.cc src/pins.cc src/range_cursor.cc src/range_reader.cc src/restoration.cc
     src/restore_batch.cc src/revision.cc src/revision_events.cc src/store.cc src/tree_index.cc src/view.cc
-    src/watch_hub.cc src/watcher_set.cc src/write_txn.cc
+    src/watch_draft.cc src/watch_hub.cc src/watcher_set.cc src/write_txn.cc
   DEPS etcdpp::base etcdpp::backend)
 
 etcdpp_add_test(mvcc_test

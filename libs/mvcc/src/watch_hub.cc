@@ -28,13 +28,19 @@ constexpr std::size_t kSliceRevisions = 256;
 /// The limit for events that one slice sends to watchers that catch up. Only the last response may exceed it. This is
 /// about a millisecond of work.
 constexpr std::size_t kSliceBytes = 2 << 20;
-/// A response with so many events is worth a slice of its own.
-constexpr std::size_t kManyEvents = 10'000;
 /// The largest number of events in one of these revisions.
 std::size_t widest(std::span<const RevisionEvents> revisions) {
   std::size_t most = 0;
   for (const RevisionEvents& revision : revisions) most = std::max(most, revision.size());
   return most;
+}
+
+/// About how many events of a revision are in this range, by a sample.
+std::size_t estimate_matches(const RevisionEvents& revision, const KeyRange& range) {
+  const std::size_t stride = revision.size() / 64 + 1;
+  std::size_t matches = 0;
+  for (std::size_t e = 0; e < revision.size(); e += stride) matches += range.contains(revision[e].key) ? stride : 0;
+  return matches;
 }
 
 }  // namespace
@@ -49,7 +55,8 @@ WatchHub::WatchHub(const WatchHubOptions& options, EventLog& log, EventLog::List
       cursor_(log.head()),
       synced_(random_.next()),
       lagging_(std::make_unique<WatcherList>()),
-      distant_(std::make_unique<WatcherList>()) {}
+      distant_(std::make_unique<WatcherList>()),
+      awaiting_draft_(std::make_unique<WatcherList>()) {}
 
 WatchHub::~WatchHub() = default;
 
@@ -148,6 +155,8 @@ void WatchHub::remove(Watcher& watcher) {
     case Watcher::Place::kLagging: lagging_->erase(watcher); break;
     case Watcher::Place::kDistant: distant_->erase(watcher); break;
     case Watcher::Place::kParked: watcher.stream->parked.erase(watcher); break;
+    case Watcher::Place::kDrafting: drafting_.reset(); break;
+    case Watcher::Place::kAwaitingDraft: awaiting_draft_->erase(watcher); break;
     case Watcher::Place::kReading: std::replace(reading_.begin(), reading_.end(), &watcher, static_cast<Watcher*>(nullptr)); break;
   }
   watcher.place = Watcher::Place::kNone;
@@ -213,10 +222,11 @@ void WatchHub::on_room(Stream& stream) {
 
 bool WatchHub::step(base::Instant now) {
   const bool more = advance();
+  continue_draft();
   catch_up();
   request_history();
   send_due_progress(now);
-  return more || !lagging_->empty();
+  return more || !lagging_->empty() || drafting_ || (!awaiting_draft_->empty() && !asked_);
 }
 
 // --- Synced watchers.
@@ -234,7 +244,8 @@ bool WatchHub::advance() {
     return false;
   }
   if (batch_.revisions.empty()) return false;
-  if (widest(batch_.revisions) * synced_.size() > options_.matches_per_revision) {
+  const std::size_t width = widest(batch_.revisions);
+  if (width * synced_.size() > (width > options_.events_at_once ? options_.matches_per_pass : options_.matches_per_revision)) {
     // Some revision changed very many keys. The watchers receive it in groups.
     lag_all_synced();
     end_pass();
@@ -251,14 +262,12 @@ std::size_t WatchHub::deliver_to_synced(std::span<const RevisionEvents> revision
   const std::size_t matched = match(synced_, revisions, false);
   cursor_ = revisions[matched - 1].revision();
   group_by_watcher();
-  const std::uint64_t sent_before = events_sent_;
   for (const Touched& touched : touched_) {
     Watcher& watcher = *touched.watcher;
     const std::size_t room = watcher.stream->sink.room();
-    const bool has_time = touched.count < kManyEvents || events_sent_ - sent_before < options_.matches_per_pass;
-    // Events for which there is no room or no time now are sent when the watcher catches up.
-    if (has_time && (room >= touched.bytes || (room != 0 && touched.revisions == 1))) {
-      deliver(touched, revisions, touched.last);
+    // Events that the stream cannot take now are sent when the watcher catches up.
+    if ((room >= touched.bytes && touched.lookups_left == 0) || (room != 0 && touched.revisions == 1)) {
+      if (!begin_draft(touched, revisions, touched.last)) deliver(touched, revisions, touched.last);
     } else {
       remove(watcher);
       watcher.next = revisions[by_watcher_[touched.first].revision].revision();
@@ -359,11 +368,16 @@ void WatchHub::on_history(HistoryBatch batch) {
 void WatchHub::feed(std::vector<Watcher*>& group, std::span<const RevisionEvents> revisions, std::int64_t covered_to,
                     std::int64_t header) {
   std::size_t given = 0;
-  const std::size_t most = std::max<std::size_t>(1, options_.matches_per_revision / std::max<std::size_t>(1, widest(revisions)));
-  if (group.size() > most) {
+  const std::size_t width = std::max<std::size_t>(1, widest(revisions));
+  if (width > options_.events_at_once || width * group.size() > options_.matches_per_revision) {
     // Those that are furthest behind come first, because these revisions may be older than what the others need.
-    std::ranges::sort(group, {}, &Watcher::next);
-    for (; group.size() > most; group.pop_back()) join_or_lag(*group.back());
+    std::ranges::stable_sort(group, {}, &Watcher::next);
+    const std::size_t most = std::min(group.size(), std::max<std::size_t>(1, options_.matches_per_revision / width));
+    const auto wide = std::ranges::find(revisions, width, &RevisionEvents::size);
+    std::size_t kept = 0;
+    for (std::size_t matches = 0; kept < most && matches < options_.matches_per_pass; ++kept)
+      if (width > options_.events_at_once) matches += estimate_matches(*wide, group[kept]->range());
+    for (; group.size() > kept; group.pop_back()) join_or_lag(*group.back());
   }
   // Watchers whose response was full continue from where it ended.
   while (!group.empty()) {
@@ -389,6 +403,7 @@ void WatchHub::feed(std::vector<Watcher*>& group, std::span<const RevisionEvents
           join_or_lag(*watcher);
           continue;
         }
+        if (begin_draft(touched, revisions, header)) continue;
         deliver(touched, revisions, header);
         // The previous values have been read for the whole group. Another round would read them again.
         given += touched.bytes - touched.previous_bytes;
@@ -432,7 +447,8 @@ std::size_t WatchHub::match(const WatcherSet& set, std::span<const RevisionEvent
         Touched& touched = touched_[watcher.slot];
         if (touched.cut != 0) return;
         if (touched.last != revision) {
-          if (cut && (touched.revisions == options_.revisions_per_response || touched.bytes >= std::min(options_.bytes_per_response, touched.room))) {
+          if (cut && (touched.revisions == options_.revisions_per_response || touched.lookups_left > 0 ||
+                      touched.bytes >= std::min(options_.bytes_per_response, touched.room))) {
             touched.cut = revision;
             return;
           }
@@ -440,11 +456,17 @@ std::size_t WatchHub::match(const WatcherSet& set, std::span<const RevisionEvent
           ++touched.revisions;
         }
         touched.bytes += event.encoded.size();
-        // A small event can have a large previous value. Once the room is exceeded, the exact size no longer matters.
-        if (watcher.prev_kv && !event.creates && touched.bytes <= touched.room) {
-          if (!previous_size) previous_bytes += previous_size.emplace(previous_value(revisions[r], e).size());
-          touched.bytes += *previous_size;
-          touched.previous_bytes += *previous_size;
+        // A small event can have a large previous value.
+        if (watcher.prev_kv && !event.creates) {
+          const bool has_time = std::min(revisions[r].size(), previous_.size()) < options_.events_per_slice;
+          if (touched.bytes <= touched.room && has_time) {
+            if (!previous_size) previous_bytes += previous_size.emplace(previous_value(revisions[r], e).size());
+            touched.bytes += *previous_size;
+            touched.previous_bytes += *previous_size;
+          } else {
+            // The size stays unknown, so this revision must be the last one of the response.
+            ++touched.lookups_left;
+          }
         }
         ++touched.count;
         matches_.push_back({watcher.slot, r, e});

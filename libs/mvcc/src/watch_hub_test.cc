@@ -356,6 +356,34 @@ TEST_CASE("watch hub: events that a filter drops count towards the work of a ste
   for (const auto& response : seen) CHECK(revisions(response) == Revisions{102});
 }
 
+TEST_CASE("watch hub: a very long response takes many steps, holds back progress, and ends with its watcher") {
+  Hub h({}, {.events_per_slice = 10});
+  std::vector<std::pair<std::string, std::optional<std::string>>> changes;
+  for (int i = 0; i < 200; ++i) changes.emplace_back(std::to_string(i), "v");
+  h.store.apply(changes);
+  h.store.publish();
+  FakeSink sink;
+  auto& stream = h.hub.open(sink, h.now);
+  for (int i = 0; i < 3; ++i) h.hub.create(stream, {.range = KeyRange::all(), .prev_kv = true});
+  sink.take();
+  h.store.apply(changes);
+  h.store.publish();
+  for (int i = 0; i < 15; ++i) CHECK(h.hub.step(h.now));
+  h.hub.request_progress(stream);
+  CHECK(sink.take().empty());
+
+  h.hub.cancel(stream, 0);
+  h.hub.cancel(stream, 2);
+  sink.take();
+  h.run();
+  h.hub.request_progress(stream);
+  const auto seen = sink.take();
+  REQUIRE(seen.size() == 2);
+  CHECK(seen[0].id == 1);
+  CHECK(std::ranges::count(seen[0].events, "v", &SeenEvent::previous) == 200);
+  CHECK(seen[1].id == kNoWatchId);
+}
+
 TEST_CASE("watch hub: progress on request only when all watchers are where the store is") {
   Hub h;
   FakeSink sink;
@@ -498,7 +526,7 @@ struct Expectation {
 
 TEST_CASE("watch hub: random watchers, writes, compactions and slow clients agree with a model") {
   std::size_t delivered = 0, from_store = 0, compactions_seen = 0, progress_seen = 0;
-  for (std::uint64_t seed = 1; seed <= 150; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 400; ++seed) {
     base::Random random(seed);
     WatchHubOptions options;
     options.progress_interval = 5s;
@@ -508,6 +536,11 @@ TEST_CASE("watch hub: random watchers, writes, compactions and slow clients agre
     if (random.one_in(2)) {
       options.matches_per_pass = 1 + random.below(20);
       options.matches_per_revision = 1 + random.below(40);
+    }
+    if (random.one_in(2)) {
+      options.events_at_once = 1 + random.below(5);
+      options.lookups_at_once = random.below(3);
+      options.events_per_slice = 1 + random.below(3);
     }
     options.bytes_per_response = options.bytes_per_slice = 100 + random.below(2000);
     Hub h({.max_bytes = 400 + random.below(6000), .history_bytes = random.below(3000)}, options, seed);

@@ -80,6 +80,20 @@ struct FakeSink final : WatchSink {
     if (!response.events.empty()) ++waiting;
     responses.push_back(std::move(response));
   }
+  std::unique_ptr<WatchDraft> draft() override {
+    struct Draft final : WatchDraft {
+      explicit Draft(FakeSink& to) : sink(to) {}
+      void add(const WatchEvent& event) override { events.push_back(decode_event(event.encoded, event.prev_kv)); }
+      void send(const WatchDelivery& head) override {
+        sink.send(head);
+        sink.responses.back().events = std::move(events);
+        ++sink.waiting;
+      }
+      FakeSink& sink;
+      std::vector<SeenEvent> events;
+    };
+    return std::make_unique<Draft>(*this);
+  }
   std::vector<SeenResponse> take() { return std::exchange(responses, {}); }
 };
 

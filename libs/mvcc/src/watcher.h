@@ -11,7 +11,7 @@ namespace etcdpp::mvcc {
 
 /// One watcher of a stream. `place` says in which of the hub's collections it is.
 struct WatchHub::Watcher {
-  enum class Place : std::uint8_t { kNone, kSynced, kLagging, kDistant, kReading, kParked };
+  enum class Place : std::uint8_t { kNone, kSynced, kLagging, kDistant, kReading, kParked, kDrafting, kAwaitingDraft };
 
   Stream* stream;
   WatchId id;
@@ -99,9 +99,20 @@ struct WatchHub::Touched {
   std::uint32_t revisions;
   std::size_t bytes;
   std::size_t previous_bytes = 0;  ///< the part of `bytes` that previous values take
+  std::size_t lookups_left = 0;    ///< the previous values that have not been read yet
   std::size_t room;   ///< the room in its stream when the first event was found
   std::int64_t last;  ///< the last revision with a match
   std::int64_t cut;   ///< the first revision that must wait for the next response; 0 if there is none
+};
+
+/// A long response that is being written. The watcher's `next` changes only when the response is sent.
+struct WatchHub::Drafting {
+  Watcher* watcher;
+  std::unique_ptr<WatchDraft> draft;
+  std::int64_t header;
+  std::vector<RevisionEvents> revisions;
+  std::size_t revision = 0, event = 0;  ///< the position of the next event to look at
+  std::size_t events_added = 0;
 };
 
 struct WatchHub::Match {

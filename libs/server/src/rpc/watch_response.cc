@@ -1,5 +1,7 @@
 #include "watch_response.h"
 
+#include <numeric>
+
 #include <etcdpp/proto/wire.h>
 
 namespace etcdpp::server {
@@ -86,26 +88,6 @@ void append_event(const mvcc::WatchEvent& event, MessageBuilder& out) {
   append_bytes(event.prev_kv, event.prev_kv_owner, out);
 }
 
-/// The contents of an event decide whether a block ends after it. So watchers whose ranges only overlap still have most
-/// blocks in common ("content-defined chunking").
-void append_blocks(std::span<const mvcc::WatchEvent> events, BlockPool& pool, MessageBuilder& out) {
-  constexpr std::size_t kMeanBlockBytes = 16 << 10;
-  MessageBuilder next;
-  for (const mvcc::WatchEvent& event : events) {
-    // An event without its owners is always copied.
-    append_event({event.encoded, event.prev_kv}, next);
-    if (&event != &events.back() && std::hash<base::BytesView>()(event.encoded) % kMeanBlockBytes >= event_size(event)) continue;
-    const base::SharedBytes& block = pool.block(next.text());
-    out.share(block, block.view());
-    next.text().clear();
-  }
-}
-
-void append_events(std::span<const mvcc::WatchEvent> events, BlockPool* pool, MessageBuilder& out) {
-  if (pool) return append_blocks(events, *pool, out);
-  for (const mvcc::WatchEvent& event : events) append_event(event, out);
-}
-
 /// The largest number of bytes of the event that are copied.
 std::size_t copied_size(const mvcc::WatchEvent& event) {
   constexpr std::size_t kMostFraming = 16;
@@ -126,19 +108,18 @@ std::size_t WatchMessage::size() const {
   return size;
 }
 
-WatchMessage encode_watch_response(const mvcc::WatchDelivery& delivery, std::string_view header, BlockPool* pool) {
+WatchMessage encode_watch_response(const mvcc::WatchDelivery& delivery, std::string_view header) {
   std::size_t total = header.size() + kHeadBytes + delivery.cancel_reason.size();
-  if (!pool)
-    for (const mvcc::WatchEvent& event : delivery.events) total += copied_size(event);
+  for (const mvcc::WatchEvent& event : delivery.events) total += copied_size(event);
   MessageBuilder out;
   out.text().reserve(total);
   append_head(delivery, header, out.text());
-  append_events(delivery.events, pool, out);
+  for (const mvcc::WatchEvent& event : delivery.events) append_event(event, out);
   return out.take();
 }
 
 void encode_watch_fragments(const mvcc::WatchDelivery& delivery, std::string_view header, std::size_t fragment_limit,
-                            const std::function<void(WatchMessage)>& send, BlockPool* pool) {
+                            const std::function<void(WatchMessage)>& send) {
   std::string head;
   append_head(delivery, header, head);
   std::vector<std::size_t> sizes;
@@ -148,9 +129,46 @@ void encode_watch_fragments(const mvcc::WatchDelivery& delivery, std::string_vie
     MessageBuilder out;
     out.text() += head;
     if (end != delivery.events.size()) out.text().append({kFragment, '\x01'});
-    append_events(delivery.events.subspan(begin, end - begin), pool, out);
-    begin = end;
+    for (; begin < end; ++begin) append_event(delivery.events[begin], out);
     send(out.take());
+  }
+}
+
+void PooledResponse::add(const mvcc::WatchEvent& event) {
+  constexpr std::size_t kMeanBlockBytes = 16 << 10;
+  MessageBuilder out;
+  out.text().swap(open_block_);
+  // An event without its owners is always copied.
+  append_event({event.encoded, event.prev_kv}, out);
+  out.text().swap(open_block_);
+  event_bytes_.push_back(element_size(event));
+  if (std::hash<base::BytesView>()(event.encoded) % kMeanBlockBytes < event_bytes_.back()) end_block();
+}
+
+void PooledResponse::end_block() {
+  if (!open_block_.empty()) blocks_.push_back(pool_.block(open_block_));
+  open_block_.clear();
+}
+
+void PooledResponse::finish(const mvcc::WatchDelivery& head, std::string_view header, std::size_t fragment_limit,
+                            const std::function<void(WatchMessage)>& send) {
+  end_block();
+  std::string fixed;
+  append_head(head, header, fixed);
+  const auto ends = head.fragment ? mvcc::fragment_ends(event_bytes_, fixed.size(), fragment_limit) : std::vector{event_bytes_.size()};
+  std::size_t begin = 0, block = 0, offset = 0;
+  for (const std::size_t end : ends) {
+    WatchMessage message{fixed, {}};
+    if (end != event_bytes_.size()) message.head.append({kFragment, '\x01'});
+    for (std::size_t left = std::reduce(event_bytes_.data() + begin, event_bytes_.data() + end); left > 0;) {
+      const base::BytesView piece = blocks_[block].view().substr(offset, left);
+      message.tail.emplace_back(blocks_[block], piece);
+      left -= piece.size();
+      offset = (offset + piece.size()) % blocks_[block].size();
+      if (offset == 0) ++block;
+    }
+    begin = end;
+    send(std::move(message));
   }
 }
 

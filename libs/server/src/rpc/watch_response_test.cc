@@ -77,12 +77,17 @@ TEST_CASE("watch response: responses for overlapping ranges share their blocks u
   std::vector<mvcc::WatchEvent> all;
   for (int i = 0; i < 10'000; ++i) all.push_back({events.emplace_back(event_of(std::to_string(i), 10)).view(), previous.view()});
   BlockPool pool;
+  const auto encode_pooled = [&pool](const mvcc::WatchDelivery& delivery, const std::function<void(WatchMessage)>& send) {
+    PooledResponse response(pool);
+    for (const mvcc::WatchEvent& event : delivery.events) response.add(event);
+    response.finish(delivery, {}, 1 << 20, send);
+  };
   std::vector<WatchMessage> unsent;
   std::set<const char*> blocks;
   std::size_t memory = 0;
   for (std::size_t first = 0; first < 10; ++first) {
     const mvcc::WatchDelivery delivery{.watch_id = static_cast<mvcc::WatchId>(first), .events = std::span(all).subspan(first)};
-    unsent.push_back(encode_watch_response(delivery, {}, &pool));
+    encode_pooled(delivery, [&](WatchMessage message) { unsent.push_back(std::move(message)); });
     CHECK((whole(unsent.back()) == whole(encode_watch_response(delivery, {}))));
     memory += unsent.back().head.capacity();
     for (const net::SharedPiece& piece : unsent.back().tail) memory += blocks.insert(piece.view().data()).second ? piece.size() : 0;
@@ -92,7 +97,7 @@ TEST_CASE("watch response: responses for overlapping ranges share their blocks u
 
   std::string plain, pooled;
   encode_watch_fragments({.events = all}, {}, 1 << 20, [&](const WatchMessage& fragment) { plain += whole(fragment); });
-  encode_watch_fragments({.events = all}, {}, 1 << 20, [&](const WatchMessage& fragment) { pooled += whole(fragment); }, &pool);
+  encode_pooled({.fragment = true, .events = all}, [&](const WatchMessage& fragment) { pooled += whole(fragment); });
   CHECK((pooled == plain));
   unsent.clear();
   pool.sweep();

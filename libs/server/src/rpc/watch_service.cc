@@ -42,10 +42,8 @@ class WatchService::ThreadStreams final : private net::Timer {
   void await_progress() {
     if (const auto due = hub().next_progress()) wake_by(*due);
   }
-  BlockPool& pool() {
-    wake_by(thread_.now() + kSweepInterval);
-    return pool_;
-  }
+  BlockPool& pool() { return pool_; }
+  void sweep_soon() { wake_by(thread_.now() + kSweepInterval); }
 
  private:
   void wake_by(base::Instant time) {
@@ -53,7 +51,7 @@ class WatchService::ThreadStreams final : private net::Timer {
   }
   void on_timer() override {
     pool_.sweep();
-    if (!pool_.empty()) wake_by(thread_.now() + kSweepInterval);
+    if (!pool_.empty()) sweep_soon();
     host_.step();
     await_progress();
   }
@@ -100,6 +98,20 @@ class WatchStream final : public net::GrpcStream, private mvcc::WatchSink {
   }
 
  private:
+  class Draft final : public mvcc::WatchDraft {
+   public:
+    explicit Draft(WatchStream& stream) : stream_(stream), response_(stream.thread_.pool()) {}
+    ~Draft() override { stream_.thread_.sweep_soon(); }
+    void add(const mvcc::WatchEvent& event) override { response_.add(event); }
+    void send(const mvcc::WatchDelivery& head) override {
+      response_.finish(head, stream_.header(head.revision), stream_.fragment_limit(), [this](WatchMessage part) { stream_.send(std::move(part)); });
+    }
+
+   private:
+    WatchStream& stream_;
+    PooledResponse response_;
+  };
+
   void create(const etcdserverpb::WatchCreateRequest& request) {
     mvcc::WatchCreate create;
     create.id = request.watch_id();
@@ -123,11 +135,16 @@ class WatchStream final : public net::GrpcStream, private mvcc::WatchSink {
     return pending < share ? share - pending : 0;
   }
   void send(const mvcc::WatchDelivery& delivery) override {
-    BlockPool* const pool = is_oversized(delivery) ? &thread_.pool() : nullptr;
-    if (!delivery.fragment || delivery.events.size() < 2) return send(encode_watch_response(delivery, header(delivery.revision), pool));
-    const std::size_t limit = effective_max_request_bytes(service_.basics_.config.max_request_bytes) + 512 * 1024;
-    encode_watch_fragments(delivery, header(delivery.revision), limit, [this](WatchMessage response) { send(std::move(response)); }, pool);
+    if (is_oversized(delivery)) {
+      Draft whole(*this);
+      for (const mvcc::WatchEvent& event : delivery.events) whole.add(event);
+      return whole.send(delivery);
+    }
+    if (!delivery.fragment || delivery.events.size() < 2) return send(encode_watch_response(delivery, header(delivery.revision)));
+    encode_watch_fragments(delivery, header(delivery.revision), fragment_limit(), [this](WatchMessage response) { send(std::move(response)); });
   }
+  std::unique_ptr<mvcc::WatchDraft> draft() override { return std::make_unique<Draft>(*this); }
+  std::size_t fragment_limit() const { return effective_max_request_bytes(service_.basics_.config.max_request_bytes) + 512 * 1024; }
   /// Whether a revision with many events makes this response far larger than the room of the stream.
   bool is_oversized(const mvcc::WatchDelivery& delivery) const {
     std::size_t bytes = 0, largest = 0;

@@ -59,6 +59,17 @@ struct WatchDelivery {
   std::span<const WatchEvent> events = {};
 };
 
+/// A response with so many events that the hub collects them over several steps. Other responses may overtake it. If the
+/// draft is destroyed before send(), the client gets nothing of it. Its functions must not call the hub.
+class WatchDraft {
+ public:
+  virtual ~WatchDraft() = default;
+  /// The event is valid only during the call.
+  virtual void add(const WatchEvent& event) = 0;
+  /// Sends the response. `head` has everything but the events.
+  virtual void send(const WatchDelivery& head) = 0;
+};
+
 /// Receives the responses for one gRPC watch stream. The rpc layer implements it.
 class WatchSink {
  public:
@@ -67,9 +78,11 @@ class WatchSink {
   /// watchers then fall behind. When there is room again, the owner of the sink calls WatchHub::on_room().
   virtual std::size_t room() const = 0;
   bool has_room() const { return room() != 0; }
-  /// Takes the next response. Its events may exceed room() by their last revision and by their prev_kv, which the hub does not count.
+  /// Takes the next response. Its events may exceed room() by their last revision.
   /// Responses to requests of the client are sent even without room. The function must not call the hub.
   virtual void send(const WatchDelivery& delivery) = 0;
+  /// Begins a long response. A sink that returns null gets the whole response through send(), in one long step.
+  virtual std::unique_ptr<WatchDraft> draft() { return nullptr; }
 };
 
 /// Old revisions from the database, for watchers that are too far behind for the event log.
@@ -111,6 +124,12 @@ struct WatchHubOptions {
   // large revision together.
   std::size_t matches_per_pass = 100'000;
   std::size_t matches_per_revision = 2'000'000;
+  // A response goes through a WatchDraft if it has more events than the first limit, or if more previous values than the
+  // second limit remain to be read when it is due.
+  std::size_t events_at_once = 10'000;
+  std::size_t lookups_at_once = 16;
+  /// The events that one step adds to a draft, and the previous values that one pass reads of a large revision.
+  std::size_t events_per_slice = 1'000;
   /// How much is read from the log at a time for the synced watchers.
   std::size_t bytes_per_slice = 2 << 20;
   /// How much is read from the database at a time, unless a stream has room for more.
@@ -120,11 +139,12 @@ struct WatchHubOptions {
 /// The watchers of all connections of one I/O thread. The hub finds the events for each of them in the event log, and
 /// brings watchers that are behind up to date.
 ///
-/// A watcher is in one of three states:
+/// A watcher is in one of four states:
 ///
 ///  - Synced: it has received everything up to the cursor, which is the hub's position in the event log.
 ///  - Lagging: its next revision is before the cursor. It started in the past, or its stream had no room for an event.
 ///  - Parked: it is lagging, and its stream still has no room. Only its next revision is kept. etcd calls it a victim.
+///  - Drafting: its next response is very long. The hub writes one such response at a time, and other such watchers wait.
 ///
 /// Lagging watchers are served in rounds of up to 512, from the log, or from the database if the log does not go back
 /// far enough. They are synced again when they reach the cursor. All of this happens in the hub's own thread, so no
@@ -187,6 +207,7 @@ class WatchHub {
   class WatcherList;
   struct Touched;
   struct Match;
+  struct Drafting;
 
   void send_control(Stream& stream, WatchId id, bool created, bool canceled, std::string_view reason = {});
   void send_progress(Stream& stream, WatchId id);
@@ -209,6 +230,9 @@ class WatchHub {
   bool passed_over_enough() const { return passed_over_ >= options_.matches_per_revision; }
   void group_by_watcher();
   void deliver(const Touched& touched, std::span<const RevisionEvents> revisions, std::int64_t header);
+  /// Returns false if the response can be delivered at once. Otherwise, the watcher is now drafting or waits for its turn.
+  bool begin_draft(const Touched& touched, std::span<const RevisionEvents> revisions, std::int64_t header);
+  void continue_draft();
   const base::SharedBytes& previous_value(const RevisionEvents& revision, std::size_t event);
   /// Releases the events of a pass.
   void end_pass();
@@ -236,6 +260,9 @@ class WatchHub {
   std::unique_ptr<WatcherList> distant_;
   /// Watchers for which the database is being read. Null if a watcher was removed meanwhile.
   std::vector<Watcher*> reading_;
+  /// The long response that is being written, if any, and the watchers whose next response is long as well.
+  std::unique_ptr<Drafting> drafting_;
+  std::unique_ptr<WatcherList> awaiting_draft_;
   bool asked_ = false;
   std::uint64_t ticket_ = 0;
 
