@@ -1,5 +1,6 @@
 #include "primary_lessor.h"
 
+#include <algorithm>
 #include <unordered_set>
 #include <utility>
 
@@ -89,7 +90,7 @@ void PrimaryLessor::renew(Renewal renewal) {
   if (confirmed_at_ < now - options_.election_timeout / 2) confirm_leadership();
   if (!trusted) return;
   if (!renewal.applied && (!options_.fast_keep_alive || !ports_.lessor->exists(renewal.id))) {
-    const auto waiting = waiting_for_apply_.insert(renewal.id);
+    const auto waiting = waiting_for_apply_.emplace(renewal.id, renewal.deadline);
     ports_.when_applied([this, waiting, renewal = std::move(renewal)](base::Result<> applied) mutable {
       waiting_for_apply_.erase(waiting);
       if (!applied) return renewal.done(applied.error());
@@ -130,7 +131,7 @@ void PrimaryLessor::clear_checkpoint(Renewal renewal) {
   etcdserverpb::LeaseCheckpointRequest request;
   request.add_checkpoints()->set_id(renewal.id);
   renewal.cleared = ports_.lessor->offered();
-  const auto waiting = waiting_for_apply_.insert(renewal.id);
+  const auto waiting = waiting_for_apply_.emplace(renewal.id, renewal.deadline);
   propose(RequestField::kLeaseCheckpoint, request, [this, waiting, renewal = std::move(renewal)](const base::Result<ResponseMessage>& applied) mutable {
     waiting_for_apply_.erase(waiting);
     if (!applied) return renewal.done(applied.error());
@@ -207,7 +208,9 @@ void PrimaryLessor::propose_revocations() {
   for (const Renewal& renewal : waiting_for_confirmation_) renewing.insert(renewal.id);
   const auto spared = [&](lease::LeaseId id) {
     // Once a renewal has turned out to be too late, those behind it must not keep the lease alive.
-    return (renewing.contains(id) || waiting_for_apply_.contains(id)) && !waiting_for_revoke_.contains(id);
+    if (waiting_for_revoke_.contains(id)) return false;
+    const auto [first, last] = waiting_for_apply_.equal_range(id);
+    return renewing.contains(id) || std::any_of(first, last, [this](const auto& waiting) { return waiting.second > ticked_at_; });
   };
   while (!refused_ && bytes_in_flight_ < kMaxBytesInFlight) {
     const auto expired = ports_.lessor->take_expired(ticked_at_, kRevocationsAtOnce, spared);

@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <set>
 #include <vector>
 
 #include <etcdpp/base/clock.h>
@@ -128,8 +127,8 @@ class PrimaryLessor {
   bool confirming_ = false;
   std::vector<Renewal> waiting_for_confirmation_;
   std::vector<Renewal> waiting_for_leader_;
-  /// The lease of each renewal that waits for the apply loop.
-  std::multiset<lease::LeaseId> waiting_for_apply_;
+  /// The lease and the deadline of each renewal that waits for the apply loop.
+  std::multimap<lease::LeaseId, base::Instant> waiting_for_apply_;
   base::Instant ticked_at_{};
   std::size_t bytes_in_flight_ = 0;
   bool proposing_ = false;  ///< True during propose_due().
