@@ -2,6 +2,8 @@
 // delete millions of keys. So the events, and above all their previous values, are collected in slices.
 #include <etcdpp/mvcc/watch_hub.h>
 
+#include <algorithm>
+
 #include "watcher.h"
 
 namespace etcdpp::mvcc {
@@ -11,53 +13,77 @@ bool WatchHub::begin_draft(const Touched& touched, std::span<const RevisionEvent
   Watcher& watcher = *touched.watcher;
   std::unique_ptr<WatchDraft> draft = watcher.stream->sink.draft();
   if (!draft) return false;
-  const auto first = revisions.begin() + by_watcher_[touched.first].revision;
-  const auto last = revisions.begin() + by_watcher_[touched.first + touched.count - 1].revision;
+  const std::size_t first = by_watcher_[touched.first].revision;
+  std::size_t end = by_watcher_[touched.first + touched.count - 1].revision + 1;
+  // The pass has cut this response only because it did not know its size. The draft goes on while the stream has room.
+  if (touched.cut != 0 && touched.lookups_left > 0) end = std::clamp(first + options_.revisions_per_response, end, revisions.size());
+  Drafting job{&watcher, std::move(draft), header, {revisions.data() + first, revisions.data() + end}};
+  for (const RevisionEvents& revision : job.revisions) job.held_bytes += revision.memory_bytes();
   remove(watcher);
-  watcher.next = first->revision();
-  if (drafting_) {
-    // A waiting watcher holds no events. It finds them again when it has its turn.
+  watcher.next = revisions[first].revision();
+  if (has_room_for(job)) {
+    watcher.place = Watcher::Place::kDrafting;
+    drafting_.push_back(std::move(job));
+  } else {
+    // This watcher holds no events. It finds them again when it has its turn.
     watcher.place = Watcher::Place::kAwaitingDraft;
     awaiting_draft_->push_back(watcher);
-  } else {
-    watcher.place = Watcher::Place::kDrafting;
-    drafting_ = std::make_unique<Drafting>(Drafting{&watcher, std::move(draft), header, {first, last + 1}});
   }
   return true;
 }
 
+bool WatchHub::has_room_for(const Drafting& job) const {
+  if (drafting_.empty()) return true;
+  std::size_t bytes = job.bytes_beyond(drafting_.back());
+  for (std::size_t i = 1; i < drafting_.size(); ++i) bytes += drafting_[i].bytes_beyond(drafting_[i - 1]);
+  return drafting_.size() < options_.watchers_per_round && bytes <= options_.bytes_per_response;
+}
+
 void WatchHub::continue_draft() {
-  if (!drafting_) {
+  const auto release = [this](Watcher& watcher) {
+    remove(watcher);
+    join_or_lag(watcher);
+  };
+  if (drafting_.empty()) {
     // The watcher that was released last may still wait for its revisions from the database.
-    if (asked_ || awaiting_draft_->empty()) return;
-    Watcher& waiting = *awaiting_draft_->first();
-    remove(waiting);
-    return join_or_lag(waiting);
+    if (!asked_ && !awaiting_draft_->empty()) release(*awaiting_draft_->first());
+    return;
   }
-  Drafting& job = *drafting_;
+  Drafting& job = drafting_.front();
   Watcher& watcher = *job.watcher;
+  // The stream may have become full while this response was in the queue.
+  if (job.events_added > 0 || watcher.stream->sink.has_room()) {
+    if (!add_slice(job)) return;
+    job.draft->send({.watch_id = watcher.id, .revision = job.header, .fragment = watcher.fragment});
+    events_sent_ += job.events_added;
+    watcher.quiet = false;
+    watcher.next = job.revisions[job.revision - 1].revision() + 1;
+  }
+  if (!awaiting_draft_->empty()) release(*awaiting_draft_->first());
+  release(watcher);
+}
+
+bool WatchHub::add_slice(Drafting& job) {
+  const Watcher& watcher = *job.watcher;
   const KeyRange range = watcher.range();
-  const std::size_t enough = job.events_added + options_.events_per_slice;
-  std::size_t bytes = 0, looks = 0;
-  for (; job.revision < job.revisions.size(); ++job.revision, job.event = 0) {
+  const std::size_t room = std::min(options_.bytes_per_response, watcher.stream->sink.room());
+  const std::size_t most_events = job.events_added + options_.events_per_slice, most_bytes = job.bytes_added + options_.bytes_per_slice;
+  std::size_t looks = 0;
+  do {
     const RevisionEvents& revision = job.revisions[job.revision];
     while (job.event < revision.size()) {
-      if (job.events_added == enough || bytes > options_.bytes_per_slice || ++looks > options_.matches_per_pass) return;
+      if (job.events_added == most_events || job.bytes_added > most_bytes || ++looks > options_.matches_per_pass) return false;
       const Event event = revision[job.event++];
       if (!range.contains(event.key) || watcher.filtered(event)) continue;
       base::Bytes previous;
       if (watcher.prev_kv && !event.creates) previous = store_.value_at(event.key, revision.revision() - 1).value_or("");
       job.draft->add({event.encoded, previous});
       ++job.events_added;
-      bytes += event.encoded.size() + previous.size();
+      job.bytes_added += event.encoded.size() + previous.size();
     }
-  }
-  job.draft->send({.watch_id = watcher.id, .revision = job.header, .fragment = watcher.fragment});
-  events_sent_ += job.events_added;
-  watcher.quiet = false;
-  watcher.next = job.revisions.back().revision() + 1;
-  remove(watcher);
-  join_or_lag(watcher);
+    job.event = 0;
+  } while (++job.revision < job.revisions.size() && job.bytes_added < room);
+  return true;
 }
 
 }  // namespace etcdpp::mvcc

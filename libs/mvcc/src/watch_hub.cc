@@ -155,7 +155,7 @@ void WatchHub::remove(Watcher& watcher) {
     case Watcher::Place::kLagging: lagging_->erase(watcher); break;
     case Watcher::Place::kDistant: distant_->erase(watcher); break;
     case Watcher::Place::kParked: watcher.stream->parked.erase(watcher); break;
-    case Watcher::Place::kDrafting: drafting_.reset(); break;
+    case Watcher::Place::kDrafting: std::erase_if(drafting_, [&](const Drafting& job) { return job.watcher == &watcher; }); break;
     case Watcher::Place::kAwaitingDraft: awaiting_draft_->erase(watcher); break;
     case Watcher::Place::kReading: std::replace(reading_.begin(), reading_.end(), &watcher, static_cast<Watcher*>(nullptr)); break;
   }
@@ -226,7 +226,7 @@ bool WatchHub::step(base::Instant now) {
   catch_up();
   request_history();
   send_due_progress(now);
-  return more || !lagging_->empty() || drafting_ || (!awaiting_draft_->empty() && !asked_);
+  return more || !lagging_->empty() || !drafting_.empty() || (!awaiting_draft_->empty() && !asked_);
 }
 
 // --- Synced watchers.

@@ -111,8 +111,15 @@ struct WatchHub::Drafting {
   std::unique_ptr<WatchDraft> draft;
   std::int64_t header;
   std::vector<RevisionEvents> revisions;
+  std::size_t held_bytes = 0;           ///< the memory of `revisions`
   std::size_t revision = 0, event = 0;  ///< the position of the next event to look at
-  std::size_t events_added = 0;
+  std::size_t events_added = 0, bytes_added = 0;
+
+  /// The memory that this response keeps alive in addition to that of the response before it.
+  std::size_t bytes_beyond(const Drafting& before) const {
+    const auto block = [](const RevisionEvents& events) { return events.memory().data(); };
+    return block(revisions.front()) == block(before.revisions.front()) && revisions.size() == before.revisions.size() ? 0 : held_bytes;
+  }
 };
 
 struct WatchHub::Match {

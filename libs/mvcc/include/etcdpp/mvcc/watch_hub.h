@@ -233,6 +233,9 @@ class WatchHub {
   /// Returns false if the response can be delivered at once. Otherwise, the watcher is now drafting or waits for its turn.
   bool begin_draft(const Touched& touched, std::span<const RevisionEvents> revisions, std::int64_t header);
   void continue_draft();
+  /// Returns true when the response has all its events.
+  bool add_slice(Drafting& job);
+  bool has_room_for(const Drafting& job) const;
   const base::SharedBytes& previous_value(const RevisionEvents& revision, std::size_t event);
   /// Releases the events of a pass.
   void end_pass();
@@ -260,8 +263,8 @@ class WatchHub {
   std::unique_ptr<WatcherList> distant_;
   /// Watchers for which the database is being read. Null if a watcher was removed meanwhile.
   std::vector<Watcher*> reading_;
-  /// The long response that is being written, if any, and the watchers whose next response is long as well.
-  std::unique_ptr<Drafting> drafting_;
+  /// The long responses, of which the first is being written, and the watchers for which this queue had no room.
+  std::vector<Drafting> drafting_;
   std::unique_ptr<WatcherList> awaiting_draft_;
   bool asked_ = false;
   std::uint64_t ticket_ = 0;
