@@ -29,6 +29,7 @@ End in_child(const std::function<void()>& body) {
   REQUIRE(child >= 0);
   if (child == 0) {
     told = ends[1];
+    ::signal(SIGSEGV, SIG_DFL);  // Otherwise doctest's handler would report the child's end as a failed test.
     install_map_fault_handler({.tell =
                                    [](std::string_view what) {
                                      if (::write(told, what.data(), what.size()) < 0) ::_exit(1);
@@ -71,11 +72,9 @@ TEST_CASE("map fault: a page that cannot be read ends the process with file, pag
 TEST_CASE("map fault: what has nothing to do with a database is nobody's here") {
   TestDirectory directory;
   auto backend = open_backend(test_options(directory));
-  const End end = in_child([] {
-    // This is what happens without a handler. Sanitizers have their own.
-    ::raise(SIGSEGV);
-  });
-  CHECK((WIFSIGNALED(end.status) || WEXITSTATUS(end.status) != kNamed));
+  const End end = in_child([] { ::raise(SIGSEGV); });
+  REQUIRE(WIFSIGNALED(end.status));
+  CHECK(WTERMSIG(end.status) == SIGSEGV);
   CHECK(end.said.empty());
 }
 
