@@ -11,19 +11,25 @@ void TransferHolds::end(raft::NodeId to, bool sent, raft::Index index) {
   else hold->second.index = std::max(hold->second.index, index);
 }
 
-raft::Index TransferHolds::limit(raft::Index wanted, const std::function<std::optional<raft::Index>(raft::NodeId)>& match,
-                                 std::vector<raft::NodeId>& given_up) {
+void TransferHolds::release(raft::Index recent, const Match& match) {
+  std::erase_if(holds_, [&](const auto& entry) {
+    const auto& [to, hold] = entry;
+    const std::optional<raft::Index> has = match(to);
+    return !has || *has >= std::max(hold.index, recent);
+  });
+}
+
+raft::Index TransferHolds::limit(raft::Index wanted, const Match& match, std::vector<raft::NodeId>& given_up) {
+  release(wanted, match);
   raft::Index allowed = wanted;
   for (auto it = holds_.begin(); it != holds_.end();) {
     const auto& [to, hold] = *it;
-    const std::optional<raft::Index> has = match(to);
-    const bool too_much = appended_ - hold.appended_before > kMostBytes;
-    if (too_much) given_up.push_back(to);
-    if (!has || *has >= std::max(hold.index, wanted) || too_much) {
+    if (appended_ - hold.appended_before > kMostBytes) {
+      given_up.push_back(to);
       it = holds_.erase(it);
       continue;
     }
-    allowed = std::min(allowed, std::max(hold.index, *has));
+    allowed = std::min(allowed, std::max(hold.index, match(to).value_or(0)));
     ++it;
   }
   return allowed;

@@ -18,16 +18,20 @@ namespace etcdpp::server {
 class TransferHolds {
  public:
   static constexpr std::uint64_t kMostBytes = std::uint64_t{1} << 30;
+  /// Returns the index up to which a member has the log of this leader. It returns nothing if this member does not lead, or
+  /// if the other one is gone.
+  using Match = std::function<std::optional<raft::Index>(raft::NodeId)>;
 
   void begin(raft::NodeId to, raft::Index index) { holds_.insert_or_assign(to, Hold{index, appended_}); }
   /// The body has arrived, and has this index; or it was not sent.
   void end(raft::NodeId to, bool sent, raft::Index index);
   void appended(std::uint64_t bytes) { appended_ += bytes; }
+  /// Ends the holds of members that are gone, and of those that have installed their snapshot and have the log up to `recent`.
+  void release(raft::Index recent, const Match& match);
 
-  /// The index up to which the log may be shortened, when everything up to `wanted` is not needed otherwise. `match` tells
-  /// up to where a member has the log of this leader; nothing if this member does not lead, or the other one is gone.
+  /// Returns the index up to which the log may be shortened, when everything up to `wanted` is not needed otherwise.
   /// `given_up` gets the members whose hold has ended because of the limit.
-  raft::Index limit(raft::Index wanted, const std::function<std::optional<raft::Index>(raft::NodeId)>& match, std::vector<raft::NodeId>& given_up);
+  raft::Index limit(raft::Index wanted, const Match& match, std::vector<raft::NodeId>& given_up);
 
  private:
   struct Hold {

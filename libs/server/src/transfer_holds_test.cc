@@ -41,3 +41,16 @@ TEST_CASE("transfer holds: the log stays until the other member has caught up") 
   CHECK(limit(500) == 500);
   CHECK(given_up == std::vector<NodeId>{2});
 }
+
+TEST_CASE("transfer holds: a member that has caught up once may fall behind again") {
+  TransferHolds holds;
+  Index has = 120;
+  const auto match = [&](NodeId) { return std::optional(has); };
+  std::vector<NodeId> given_up;
+  holds.begin(2, 100);
+  holds.release(150, match);
+  CHECK(holds.limit(500, match, given_up) == 120);
+  has = 150;
+  holds.release(150, match);
+  CHECK(holds.limit(500, match, given_up) == 500);
+}
