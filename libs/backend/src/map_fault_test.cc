@@ -1,6 +1,7 @@
 #include <etcdpp/backend/map_fault.h>
 
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -72,7 +73,10 @@ TEST_CASE("map fault: a page that cannot be read ends the process with file, pag
 TEST_CASE("map fault: what has nothing to do with a database is nobody's here") {
   TestDirectory directory;
   auto backend = open_backend(test_options(directory));
-  const End end = in_child([] { ::raise(SIGSEGV); });
+  const End end = in_child([] {
+    void* page = ::mmap(nullptr, 4096, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    *static_cast<volatile char*>(page) = 1;
+  });
   REQUIRE(WIFSIGNALED(end.status));
   CHECK(WTERMSIG(end.status) == SIGSEGV);
   CHECK(end.said.empty());
