@@ -56,7 +56,7 @@ with LocalCluster(options.cluster, env=os.environ | {"CATCHUP_ENTRIES": "50"}) a
     time.sleep(0.3)
     snapshots = 0
     for round in range(ROUNDS):
-        # The leader keeps its log for the member until it knows that the last snapshot has arrived. It does after these puts.
+        # The leader keeps its log for the member until the member has caught up. These puts let the leader notice that.
         for _ in range(2):
             Client(cluster.ports[2]).call("/v3/kv/put", {"key": text("k"), "value": text("here")})
         cluster.tell("cut 3")

@@ -145,7 +145,7 @@ struct Fixture {
     grpc.add_interceptor([](net::GrpcCall& call) { return call.metadata("token") == "bad" ? net::Status{net::StatusCode::kUnauthenticated, "bad token"} : net::Status{}; });
     grpc.set_observer(&observer);
     gateway.add_to(http);
-    limits.write_timeout = 6s;  // Under tsan, the server needs 3 s to fill the socket of a client that waits.
+    limits.write_timeout = 6s;  // Under tsan, the server needs almost 3 s to fill a socket that nobody reads.
     auto opened = net::Listener::open("http://127.0.0.1:0", io, {&grpc, &http}, limits, base::null_logger());
     REQUIRE(opened);
     listener = std::move(*opened);

@@ -92,7 +92,7 @@ void RaftLoop::handle_ready(raft::Ready ready) {
     const raft::Index commit = append->commit;
     // Raft prefers its own unstable entries, so it is harmless that these are here early.
     if (append->snapshot) static_cast<void>(storage_->apply_snapshot({.metadata = append->snapshot->metadata}));
-    // This check comes before the log grows, so that a member that has caught up and then fails holds nothing.
+    // The leader checks at each append who has caught up. Otherwise it would keep entries for a follower that fails soon after.
     holds_.release(node_.raw().applied(), [this](raft::NodeId id) { return match_of(id); });
     holds_.appended(raft::payload_size(append->entries));
     if (const auto appended = storage_->append(append->entries); !appended) {

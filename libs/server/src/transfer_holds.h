@@ -18,19 +18,19 @@ namespace etcdpp::server {
 class TransferHolds {
  public:
   static constexpr std::uint64_t kMostBytes = std::uint64_t{1} << 30;
-  /// Returns the index up to which a member has the log of this leader. It returns nothing if this member does not lead, or
-  /// if the other one is gone.
+  /// Returns the index of the last log entry that the given follower has acknowledged. It returns nothing if the follower
+  /// was removed from the cluster, or if the local member is not the leader.
   using Match = std::function<std::optional<raft::Index>(raft::NodeId)>;
 
   void begin(raft::NodeId to, raft::Index index) { holds_.insert_or_assign(to, Hold{index, appended_}); }
   /// The body has arrived, and has this index; or it was not sent.
   void end(raft::NodeId to, bool sent, raft::Index index);
   void appended(std::uint64_t bytes) { appended_ += bytes; }
-  /// Ends the holds of members that are gone, and of those that have installed their snapshot and have the log up to `recent`.
+  /// Stops keeping entries for each follower that was removed, or that has acknowledged its snapshot and the entry `recent`.
   void release(raft::Index recent, const Match& match);
 
-  /// Returns the index up to which the log may be shortened, when everything up to `wanted` is not needed otherwise.
-  /// `given_up` gets the members whose hold has ended because of the limit.
+  /// The caller wants to discard the log up to `wanted`. Returns that index, or a lower one if a follower still needs entries.
+  /// If the log has grown by more than kMostBytes for a follower, its hold ends and its id is appended to `given_up`.
   raft::Index limit(raft::Index wanted, const Match& match, std::vector<raft::NodeId>& given_up);
 
  private:
