@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <cstdio>
 #include <filesystem>
 
 #include <etcdpp/base/env.h>
@@ -202,6 +203,20 @@ class PosixEnv final : public Env {
   Result<> rename(const std::string& from, const std::string& to) override {
     if (::rename(from.c_str(), to.c_str()) != 0) return errno_error(errno, from + " -> " + to + ": rename");
     return {};
+  }
+
+  Result<> make_new_directory(const std::string& path, unsigned permissions) override {
+    if (::mkdir(path.c_str(), permissions) != 0) return errno_error(errno, path + ": mkdir");
+    return {};
+  }
+
+  Result<> rename_to_new(const std::string& from, const std::string& to) override {
+    if (::renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), RENAME_NOREPLACE) == 0) return {};
+    if (errno != EINVAL && errno != ENOSYS) return errno_error(errno, from + " -> " + to + ": rename");
+    // Some file systems, such as NFS, cannot do both in one step.
+    struct stat st;
+    if (::lstat(to.c_str(), &st) == 0) return errno_error(EEXIST, to);
+    return rename(from, to);
   }
 
   Result<> sync_directory(const std::string& path) override {

@@ -72,6 +72,16 @@ class Env {
   /// Checks whether this process may read and write a file or directory. If not, the error names the owner and the user
   /// of this process, and says what to do. It succeeds if the file does not exist, or if the file system has no owners.
   virtual Result<> check_access(const std::string& /*path*/) { return {}; }
+  /// Creates one directory. It fails with EEXIST if anything has that name.
+  virtual Result<> make_new_directory(const std::string& path, unsigned permissions = 0700) {
+    if (exists(path)) return Error(std::make_error_code(std::errc::file_exists), path);
+    return make_directories(path, permissions);
+  }
+  /// Like rename(), but it fails with EEXIST if anything has the name `to`, also a link that leads nowhere.
+  virtual Result<> rename_to_new(const std::string& from, const std::string& to) {
+    if (exists(to)) return Error(std::make_error_code(std::errc::file_exists), to);
+    return rename(from, to);
+  }
 };
 
 /// The Env of the operating system.
