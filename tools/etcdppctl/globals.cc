@@ -17,12 +17,6 @@ namespace {
 
 constexpr std::string_view kPrefix = "ETCDCTL_";
 
-std::string variable_of(std::string_view flag) {
-  std::string out(kPrefix);
-  for (char c : flag) out += c == '-' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  return out;
-}
-
 /// Reads a line from the terminal without showing what is typed.
 std::string ask_password(const char* question) {
   termios shown{};
@@ -98,6 +92,12 @@ void log_in(client::Options& options, const std::string& user, const std::string
 }
 
 }  // namespace
+
+std::string variable_of(std::string_view flag) {
+  std::string out(kPrefix);
+  for (char c : flag) out += c == '-' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  return out;
+}
 
 std::vector<FlagSpec> global_flags() {
   using enum FlagKind;

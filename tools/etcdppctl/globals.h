@@ -3,6 +3,7 @@
 #include <chrono>
 #include <iosfwd>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <etcdpp/client/options.h>
@@ -14,6 +15,9 @@ namespace etcdpp::ctl {
 
 /// The flags that every command takes.
 std::vector<FlagSpec> global_flags();
+
+/// The variable of the environment that stands for a global flag: ETCDCTL_DIAL_TIMEOUT for dial-timeout.
+std::string variable_of(std::string_view flag);
 
 /// Sets every global flag that was not given from the variable ETCDCTL_<NAME>. It is an error if both are given.
 /// Unknown variables that begin with ETCDCTL_ cause a warning on `err`. Only the command `watch` knows those with its key.
