@@ -43,6 +43,7 @@ etcdpp_add_library(net
     src/listener.cc
     src/service_records.cc
     src/status.cc
+    src/knock.cc
   DEPS etcdpp::base
   PRIVATE_DEPS PkgConfig::nghttp2 ZLIB::ZLIB resolv)
 if(ETCDPP_HAVE_NGHTTP2_RESET_RATE_DECLARED)

@@ -2,11 +2,12 @@ etcdpp_add_library(transport
   SOURCES
     src/append_stream.cc src/directory.cc src/end_of_process.cc src/errc.cc src/introduction.cc src/message_stream.cc src/peer.cc src/peer_link.cc src/peer_server.cc
     src/pipeline.cc src/prober.cc src/snapshot_receiver.cc src/snapshot_sender.cc src/stream_reader.cc src/stream_writer.cc src/transport.cc
+    src/end_evidence.cc
   DEPS etcdpp::base etcdpp::raft etcdpp::net
   PRIVATE_DEPS etcdpp::proto)
 
 etcdpp_add_test(transport_test
-  SOURCES src/codec_test.cc src/introduction_test.cc src/prober_test.cc src/odd_peer_test.cc src/peer_server_test.cc src/transport_test.cc
+  SOURCES src/codec_test.cc src/introduction_test.cc src/prober_test.cc src/odd_peer_test.cc src/peer_server_test.cc src/transport_test.cc src/end_of_process_test.cc
   DEPS etcdpp::transport etcdpp::proto etcdpp_test_support)
 
 # A real etcd of version 3.7.4, which `tests/interop/run` has built.

@@ -35,7 +35,7 @@ ClientConnection* ClientPool::take(const std::string& address) {
 void ClientPool::keep(ClientConnection& connection) {
   std::vector<ClientConnection*>& idle = idle_[connection.address()];
   idle.push_back(&connection);
-  if (idle.size() > HttpClient::kMostIdle) idle.front()->close();
+  if (idle.size() > most_idle) idle.front()->close();
 }
 
 void ClientPool::forget(ClientConnection& connection) {

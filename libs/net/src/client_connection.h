@@ -35,6 +35,8 @@ class ClientPool {
   void keep(ClientConnection& connection);
   void forget(ClientConnection& connection);
 
+  std::size_t most_idle = HttpClient::kMostIdle;  ///< for each address
+
  private:
   std::map<std::string, std::vector<ClientConnection*>> idle_;
 };

@@ -197,6 +197,8 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
 HttpClient::HttpClient(IoThread& thread) : state_(std::make_unique<State>(thread)) {}
 HttpClient::~HttpClient() = default;
 
+void HttpClient::keep_idle(std::size_t most) { state_->pool.most_idle = most; }
+
 std::unique_ptr<HttpClientCall> HttpClient::send(const std::string& url, OutgoingRequest request, HttpClientHandler& handler) {
   return std::make_unique<Call>(*state_, url, std::move(request), handler);
 }

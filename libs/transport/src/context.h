@@ -75,6 +75,12 @@ class Context {
     batch_ = true;
     member.process_ended(id);
   }
+  /// Other messages than proposals are of no interest, because raft repeats them.
+  void report_not_sent(const raft::Message& message) {
+    if (message.type != raft::MessageType::kProp) return;
+    batch_ = true;
+    member.proposal_not_sent(message);
+  }
   void report_snapshot(raft::NodeId to, raft::Index index, bool taken) {
     batch_ = true;
     member.snapshot_sent(to, index, taken);

@@ -1,41 +1,36 @@
 #pragma once
 
 #include <cstddef>
-#include <memory>
-#include <string>
+#include <list>
 
-#include <etcdpp/net/http_client.h>
+#include <etcdpp/net/knock.h>
 #include <etcdpp/net/timer_wheel.h>
+#include <etcdpp/transport/end_evidence.h>
 
 #include "peer_link.h"
 
 namespace etcdpp::transport {
 
-/// Finds out whether the process of a peer has ended. If it was the leader, the others need not wait for an election timeout then.
-///
-/// The evidence is complete when the peer's side has closed a stream, its system refuses connections at each of its URLs, twice
-/// within 10 ms, and nothing has come from the peer since. Lost packets or a slow peer are no evidence. A process that stops
-/// closes its streams a little earlier than its ports, so this looks again for a second.
-class EndOfProcess final : private net::HttpClientHandler, private net::Timer {
+/// Gives EndEvidence the sockets and the timer of the transport, and tells the member when the process of a peer has ended.
+/// Its connections stop at TCP, whatever the scheme of the URL is.
+class EndOfProcess final : private EndEvidence::Port, private net::Timer {
  public:
   explicit EndOfProcess(PeerLink& link) : link_(link) {}
 
-  /// A stream from the peer has ended.
-  void suspect();
+  /// See EndEvidence.
+  void streams_closed() { evidence_.streams_closed(link_.context.ledger.round_trip(link_.id)); }
+  void heard() { evidence_.heard(); }
 
  private:
-  void on_timer() override { ask(); }
-  void on_head(unsigned, const net::HttpHeaders&) override { look_again(); }
-  void on_body(std::string_view) override {}
-  void on_end() override {}
-  void on_failed(const std::string& why) override;
-  void ask();
-  void look_again();
+  std::size_t knock(base::Duration limit) override;
+  void wake_after(base::Duration pause) override { link_.context.thread.arm(*this, link_.context.thread.now() + pause); }
+  void cancel_all() override;
+  void ended() override { link_.context.report_end(link_.id); }
+  void on_timer() override { evidence_.on_time(); }
 
   PeerLink& link_;
-  std::unique_ptr<net::HttpClientCall> call_;
-  std::size_t refusals_ = 0;
-  int looks_ = 0;
+  EndEvidence evidence_{*this};
+  std::list<net::Knock> knocks_;
 };
 
 }  // namespace etcdpp::transport

@@ -36,6 +36,11 @@ class Ledger {
     const auto peer = peers_.find(id);
     return peer == peers_.end() ? std::nullopt : peer->second.active_since;
   }
+  base::Duration round_trip(raft::NodeId id) const {
+    const std::lock_guard lock(mutex_);
+    const auto peer = peers_.find(id);
+    return peer == peers_.end() ? base::Duration{} : peer->second.round_trip;
+  }
   DatabaseForm form_taken(raft::NodeId id) const {
     const std::lock_guard lock(mutex_);
     const auto peer = peers_.find(id);

@@ -12,7 +12,13 @@ Peer::Peer(Context& context, raft::NodeId id, std::vector<std::string> urls)
       message_reader_(remote.link, StreamKind::kMessage),
       prober_(remote.link),
       end_(remote.link) {
-  remote.link.on_stream_lost = [this] { end_.suspect(); };
+  remote.link.on_stream_opened = [this] {
+    end_.heard();
+    prober_.connected();
+  };
+  remote.link.on_stream_lost = [this] {
+    if (!append_reader_.reading() && !message_reader_.reading() && !append_writer_.attached() && !message_writer_.attached()) end_.streams_closed();
+  };
 }
 
 void Peer::attach(StreamKind kind, net::HttpExchangePtr exchange) {

@@ -22,6 +22,8 @@ class Peer {
 
   /// The peer has opened a stream.
   void attach(StreamKind kind, net::HttpExchangePtr exchange);
+  /// The peer has sent a message as a request.
+  void heard() { end_.heard(); }
 
   /// The message leaves with flush(), or is dropped and reported.
   void send(raft::Message message);

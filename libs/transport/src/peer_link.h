@@ -22,7 +22,8 @@ class PeerLink {
   Context& context;
   const raft::NodeId id;
   UrlPicker urls;
-  /// Called when a stream from the peer has ended.
+  /// Called when a stream from the peer or to it has begun, and when one has ended.
+  std::function<void()> on_stream_opened = [] {};
   std::function<void()> on_stream_lost = [] {};
 
   void succeeded();

@@ -58,6 +58,7 @@ void PeerServer::note_sender(const net::HttpRequest& request) {
   if (const auto from = parse_id(request.header("X-Server-From")); from && !context_.member.is_removed(*from)) {
     directory_.add_remote(*from, split_urls(request.header("X-PeerURLs")));
     context_.note_form_taken(*from, request.headers);
+    if (Peer* const peer = directory_.find_peer(*from)) peer->heard();
   }
 }
 

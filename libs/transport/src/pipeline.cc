@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -34,6 +35,7 @@ class Pipeline::Post final : private net::HttpClientHandler {
  public:
   Post(Pipeline& pipeline, const raft::Message& message) : pipeline_(pipeline), url_(pipeline.link_.urls.pick()) {
     Context& context = pipeline.link_.context;
+    if (message.type == raft::MessageType::kProp) proposal_ = message;
     EncodedFrames frames;
     encode_shared(message, frames);
     size_ = frames.size();
@@ -70,6 +72,11 @@ class Pipeline::Post final : private net::HttpClientHandler {
   }
   void on_failed(const std::string& why) override {
     pipeline_.link_.failed(kPipeline, why);
+    // The request is made only once, so nothing of it has left if the connection was refused.
+    if (why == net::HttpClient::kRefused) {
+      if (proposal_) pipeline_.link_.context.report_not_sent(*proposal_);
+      pipeline_.hand_back_proposals();
+    }
     lost();
     leave();
   }
@@ -88,6 +95,7 @@ class Pipeline::Post final : private net::HttpClientHandler {
 
   Pipeline& pipeline_;
   const std::string url_;
+  std::optional<raft::Message> proposal_;  // the message, if it is one
   std::size_t size_ = 0;
   unsigned status_ = 0;
   std::string text_;
@@ -99,11 +107,23 @@ Pipeline::~Pipeline() = default;
 
 bool Pipeline::send(raft::Message message) {
   const std::size_t size = proto::message_size(message);
-  if (waiting_.size() == kMostWaiting || (!waiting_.empty() && waiting_bytes_ + size > Transport::kMostWaitingBytes)) return false;
+  if (waiting_.size() == kMostWaiting || (!waiting_.empty() && waiting_bytes_ + size > Transport::kMostWaitingBytes)) {
+    link_.context.report_not_sent(message);
+    return false;
+  }
   waiting_bytes_ += size;
   waiting_.push_back(std::move(message));
   start_next();
   return true;
+}
+
+void Pipeline::hand_back_proposals() {
+  std::erase_if(waiting_, [this](const raft::Message& message) {
+    if (message.type != raft::MessageType::kProp) return false;
+    waiting_bytes_ -= proto::message_size(message);
+    link_.context.report_not_sent(message);
+    return true;
+  });
 }
 
 void Pipeline::start_next() {

@@ -26,6 +26,8 @@ class Pipeline {
  private:
   class Post;
   void start_next();
+  /// Gives the waiting proposals back to the member, which may know another leader before their turn has come.
+  void hand_back_proposals();
 
   PeerLink& link_;
   std::deque<raft::Message> waiting_;

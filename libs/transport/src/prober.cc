@@ -1,5 +1,6 @@
 #include "prober.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -8,7 +9,9 @@
 namespace etcdpp::transport {
 namespace {
 
-constexpr base::Duration kProbeInterval = std::chrono::seconds(4);
+constexpr base::Duration kProbeInterval = std::chrono::milliseconds(3500);
+static_assert(kProbeInterval < net::HttpClient::kIdleTime, "a probe over a new connection would measure its handshakes too");
+constexpr std::size_t kRememberedProbes = 3;
 constexpr std::int64_t kLargestClockDifference = 1000;  // milliseconds
 
 }  // namespace
@@ -24,6 +27,10 @@ std::optional<std::int64_t> probed_time(std::string_view answer) {
 }
 
 Prober::Prober(PeerLink& link) : link_(link) { next(); }
+
+void Prober::connected() {
+  if (latest_.empty() && !call_) link_.context.thread.arm(*this, link_.context.thread.now());
+}
 
 void Prober::next() {
   call_.reset();
@@ -42,7 +49,12 @@ void Prober::on_timer() {
 void Prober::on_end() {
   if (status_ != 200) return on_failed("status " + std::to_string(status_));
   const base::Duration round_trip = link_.context.thread.clock().now() - asked_at_;
-  link_.context.ledger.change(link_.id, [&](PeerNumbers& numbers) { numbers.round_trips.add(round_trip, PeerNumbers::kFirstRoundTripBucket); });
+  if (latest_.size() == kRememberedProbes) latest_.pop_front();
+  latest_.push_back(round_trip);
+  link_.context.ledger.change(link_.id, [&](PeerNumbers& numbers) {
+    numbers.round_trips.add(round_trip, PeerNumbers::kFirstRoundTripBucket);
+    numbers.round_trip = std::ranges::min(latest_);
+  });
   healthy_ = true;
   if (const auto theirs = probed_time(text_)) {
     const std::int64_t difference = link_.context.thread.clock().wall_milliseconds() - *theirs;
@@ -52,6 +64,8 @@ void Prober::on_end() {
     }
   }
   next();
+  // The first probe had to connect. The second one finds the connection open.
+  if (latest_.size() == 1) link_.context.thread.arm(*this, link_.context.thread.now());
 }
 
 void Prober::on_failed(const std::string& why) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -11,11 +12,14 @@
 
 namespace etcdpp::transport {
 
-/// Asks a peer every few seconds whether it is there. This measures the round trip time, and finds clocks that differ. It has no
-/// effect but numbers and log lines.
+/// Asks a peer every few seconds whether it is there. This measures the round trip time, and finds clocks that differ. The round
+/// trip time (PeerNumbers::round_trip) is the shortest of the last three, because a new connection or a busy peer lengthens a probe.
 class Prober final : private net::HttpClientHandler, private net::Timer {
  public:
   explicit Prober(PeerLink& link);
+
+  /// A stream with the peer has begun. If the round trip time is not known yet, it is measured now.
+  void connected();
 
  private:
   void on_timer() override;
@@ -28,6 +32,7 @@ class Prober final : private net::HttpClientHandler, private net::Timer {
   PeerLink& link_;
   std::unique_ptr<net::HttpClientCall> call_;
   base::Instant asked_at_{};
+  std::deque<base::Duration> latest_;  // round trip times
   unsigned status_ = 0;
   std::string text_;
   bool healthy_ = true;

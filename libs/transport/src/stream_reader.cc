@@ -29,7 +29,6 @@ void StreamReader::open() {
   opened_at_ = link_.context.thread.now();
   refusal_ = 0;
   refusal_text_.clear();
-  decoder_.emplace<std::monostate>();
   call_ = link_.context.client->send(url_, std::move(request), *this);
 }
 
@@ -47,6 +46,7 @@ void StreamReader::on_head(unsigned status, const net::HttpHeaders& headers) {
   if (kind_ == StreamKind::kAppend) decoder_.emplace<AppendStreamDecoder>(link_.context.options.id, link_.id);
   else decoder_.emplace<MessageStreamDecoder>();
   link_.succeeded();
+  link_.on_stream_opened();
   link_.context.logger.info("established TCP streaming connection with remote peer",
                             {{"stream-reader-type", stream_name(kind_)}, {"local-member-id", base::hex(link_.context.options.id)}, {"remote-peer-id", base::hex(link_.id)}});
 }
@@ -84,14 +84,16 @@ void StreamReader::on_end() {
 }
 
 void StreamReader::on_failed(const std::string& why) {
-  if (decoder_.index() != 0) {
+  const bool lost = reading();
+  decoder_.emplace<std::monostate>();
+  if (lost) {
     link_.context.logger.warn("lost TCP streaming connection with remote peer",
                               {{"stream-reader-type", stream_name(kind_)}, {"local-member-id", base::hex(link_.context.options.id)}, {"remote-peer-id", base::hex(link_.id)}, {"error", why}});
   } else {
     link_.urls.failed(url_);
   }
   link_.failed(stream_name(kind_), why);
-  if (decoder_.index() != 0) link_.on_stream_lost();
+  if (lost) link_.on_stream_lost();
   open_later();
 }
 

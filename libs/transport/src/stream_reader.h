@@ -20,6 +20,9 @@ class StreamReader final : private net::HttpClientHandler, private net::Timer {
  public:
   StreamReader(PeerLink& link, StreamKind kind);
 
+  /// Whether the peer has answered with a stream, which has not ended.
+  bool reading() const { return decoder_.index() != 0; }
+
  private:
   void on_timer() override { open(); }
   void on_head(unsigned status, const net::HttpHeaders& headers) override;

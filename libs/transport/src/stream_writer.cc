@@ -23,6 +23,7 @@ void StreamWriter::attach(net::HttpExchangePtr exchange) {
   exchange_->begin(200, std::move(headers));
   schedule_heartbeat();
   link_.succeeded();
+  link_.on_stream_opened();
   link_.context.logger.info("established TCP streaming connection with remote peer",
                             {{"stream-writer-type", stream_name(kind_)}, {"local-member-id", base::hex(link_.context.options.id)}, {"remote-peer-id", base::hex(link_.id)}});
 }
@@ -44,6 +45,7 @@ void StreamWriter::lost() {
   link_.failed(stream_name(kind_), "the peer has closed the stream");
   link_.context.ledger.change(link_.id, [](PeerNumbers& numbers) { ++numbers.sent_failures; });
   link_.context.report_unreachable(link_.id);
+  link_.on_stream_lost();
 }
 
 bool StreamWriter::add(const raft::Message& message) {

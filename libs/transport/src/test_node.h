@@ -44,6 +44,7 @@ class RecordingMember final : public transport::LocalMember {
     std::vector<std::string> databases{};  ///< complete ones
     std::vector<transport::DatabaseForm> forms{};  ///< of the databases that have begun
     std::size_t broken_databases = 0;
+    std::vector<raft::Message> not_sent{};
   };
   Seen seen() const {
     const std::lock_guard lock(mutex_);
@@ -73,6 +74,7 @@ class RecordingMember final : public transport::LocalMember {
   bool is_removed(raft::NodeId id) const override { return removed_members.contains(id); }
   void peer_unreachable(raft::NodeId) override { change([](Seen& seen) { ++seen.unreachable; }); }
   void process_ended(raft::NodeId) override { change([](Seen& seen) { ++seen.ended; }); }
+  void proposal_not_sent(const raft::Message& message) override { change([&](Seen& seen) { seen.not_sent.push_back(message); }); }
   void removed_from_cluster() override { change([](Seen& seen) { ++seen.removed; }); }
   void snapshot_sent(raft::NodeId, raft::Index index, bool taken) override { change([&](Seen& seen) { seen.snapshots_sent.emplace_back(index, taken); }); }
   base::Result<std::unique_ptr<transport::IncomingSnapshot>> begin_snapshot(raft::Message, transport::DatabaseForm form) override {

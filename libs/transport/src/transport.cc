@@ -152,6 +152,7 @@ void Transport::add_remote(raft::NodeId id, std::vector<std::string> urls) {
 }
 
 std::optional<base::Instant> Transport::active_since(raft::NodeId id) const { return core_->context->ledger.active_since(id); }
+base::Duration Transport::round_trip(raft::NodeId id) const { return core_->context->ledger.round_trip(id); }
 std::vector<PeerNumbers> Transport::numbers() const { return core_->context->ledger.read(); }
 
 void Transport::stop() {

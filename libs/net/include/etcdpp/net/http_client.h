@@ -94,6 +94,9 @@ class HttpClient {
   explicit HttpClient(IoThread& thread);
   ~HttpClient();
 
+  /// Keeps up to this many idle connections for each address, instead of kMostIdle.
+  void keep_idle(std::size_t most);
+
   /// `url` is "http://host:port" or "unix://path". The host may be a name, which is looked up without blocking the
   /// thread. A bad URL or header is reported through on_failed(), like any other error.
   std::unique_ptr<HttpClientCall> send(const std::string& url, OutgoingRequest request, HttpClientHandler& handler);

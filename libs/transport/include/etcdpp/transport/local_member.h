@@ -41,7 +41,7 @@ class LocalMember {
   virtual bool is_removed(raft::NodeId id) const = 0;
   /// Messages to the peer `id` were lost. Tell raft, which then sends one message at a time until the peer answers.
   virtual void peer_unreachable(raft::NodeId id) = 0;
-  /// The process of another member has ended: its host refuses connections. If that member was the leader, elect another one now.
+  /// The process of another member has ended: see EndEvidence. If that member was the leader, elect another one now.
   virtual void process_ended(raft::NodeId id) = 0;
   /// Another member says that this one was removed from the cluster, so this one must stop. The call may come several times.
   virtual void removed_from_cluster() = 0;
@@ -50,6 +50,10 @@ class LocalMember {
 
   /// A MsgSnap has arrived, and its database follows in this form. Threads: the thread `snapshot` of the transport; one at a time.
   virtual base::Result<std::unique_ptr<IncomingSnapshot>> begin_snapshot(raft::Message message, DatabaseForm form) = 0;
+
+  /// No byte of this MsgProp has left the member, and none will, because its recipient cannot be reached. So its entries may be
+  /// proposed again. A proposal that may have left is never handed back.
+  virtual void proposal_not_sent(const raft::Message& /*message*/) {}
 };
 
 }  // namespace etcdpp::transport

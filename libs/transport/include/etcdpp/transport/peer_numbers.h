@@ -59,6 +59,7 @@ struct PeerNumbers {
   SnapshotNumbers snapshots_sent{};
   SnapshotNumbers snapshots_received{};
   DatabaseForm takes = DatabaseForm::kBolt;  ///< the form that the member has announced last
+  base::Duration round_trip{};               ///< the shortest of the latest ones; zero before the first
 };
 
 }  // namespace etcdpp::transport

@@ -89,6 +89,8 @@ class Transport {
   /// The time since which messages have passed between this member and the peer. It is empty while none pass. The
   /// server uses it to decide whether a membership change is safe.
   std::optional<base::Instant> active_since(raft::NodeId id) const;
+  /// The recent round trip time to the peer, which is also remembered after the peer has gone. It is zero until it has been measured.
+  base::Duration round_trip(raft::NodeId id) const;
   /// One element for each present or former peer and remote, sorted by id.
   std::vector<PeerNumbers> numbers() const;
 
