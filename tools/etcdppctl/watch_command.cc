@@ -78,7 +78,7 @@ Outcome<> show(Session& session, const pb::WatchResponse& response, const std::v
   if (response.events().empty() && !response.canceled())
     session.io.out << "progress notify: " << response.header().revision() << '\n';
   auto printed = session.printer->watch(response);
-  session.io.out.flush();
+  if (!session.io.out.flush()) return fail(kError, "the watch has ended, because its events cannot be written");
   if (!printed || command.empty()) return printed;
   for (const auto& event : response.events())
     if (auto done = run_for_event(command, response.header().revision(), event); !done) {
@@ -179,6 +179,7 @@ class InteractiveWatch {
       if (!shown) {
         // The process exits here, because the main thread waits for input and cannot be interrupted.
         session_.io.out.flush();
+        if (!shown.error().message.empty()) session_.io.err << "Error: " << shown.error().message << '\n';
         session_.io.err << std::flush;
         std::_Exit(shown.error().exit_code);
       }

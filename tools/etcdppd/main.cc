@@ -18,6 +18,7 @@
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/random.h>
 #include <etcdpp/base/standard_files.h>
+#include <etcdpp/base/standard_output.h>
 #include <etcdpp/config/flags.h>
 #include <etcdpp/config/zap_logger.h>
 #include <etcdpp/server/server.h>
@@ -89,7 +90,7 @@ int main(int argc, char** argv) {
   google::protobuf::SetLogHandler(nullptr);
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   const config::CommandLine command = config::parse_command_line(argv[0], arguments, environment(), base::posix_env());
-  std::fputs(command.out.c_str(), stdout);
+  if (base::StandardOutput output("etcdppd"); !output.write(command.out)) return output.exit_code(command.exit_code, 1);
   std::fputs(command.err.c_str(), stderr);
   if (!command.run && command.lines.empty()) return command.exit_code;
 

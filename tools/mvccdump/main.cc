@@ -1,10 +1,7 @@
 // mvccdump shows the contents of a database of etcdpp or etcd, however damaged it is. This file reads the flags and
 // runs a command, which prints tables or JSON.
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <csignal>
 #include <iostream>
 #include <string>
@@ -14,6 +11,7 @@
 
 #include <etcdpp/backend/errc.h>
 #include <etcdpp/base/standard_files.h>
+#include <etcdpp/base/standard_output.h>
 #include <etcdpp/bolt/errc.h>
 #include <etcdpp/inspect/database/command.h>
 
@@ -57,23 +55,12 @@ With -o yaml, the contents of Secrets are starred unless you add --show-secrets.
 Exit codes:
   0  success; for verify: nothing is damaged
   1  something is damaged or lost
-  2  the database cannot be read at all, or the command line is wrong
+  2  the database cannot be read at all, the output cannot be written, or the command line is wrong
   3  get: the key did not exist at that revision; history: there is no such key; diff: there are differences
   4  a running member writes too fast for a consistent answer; stop it, or use a saved snapshot)";
 
-// Returns false if nobody reads the output any more (`| head`).
-bool write_all(int descriptor, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t n = ::write(descriptor, bytes.data(), bytes.size());
-    if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) return false;
-    bytes.remove_prefix(static_cast<std::size_t>(n));
-  }
-  return true;
-}
-
 int complain(std::string_view what, Exit code) {
-  write_all(STDERR_FILENO, "mvccdump: " + std::string(what) + "\n");
+  std::cerr << "mvccdump: " + std::string(what) + "\n";
   return static_cast<int>(code);
 }
 
@@ -147,9 +134,9 @@ void add_flags(CLI::App& sub, std::string_view name, database::Options& options,
   if (is({"export", "salvage"})) sub.add_flag("--snapshot", options.snapshot, "append the SHA-256 that `etcdppctl snapshot restore` needs");
 }
 
-int run(const Command& command, const database::Options& options, database::Format format, bool progress_always) {
+int run(const Command& command, const database::Options& options, database::Format format, bool progress_always, base::StandardOutput& standard_output) {
   const base::SystemClock clock;
-  database::Output out([](base::BytesView bytes) { return write_all(STDOUT_FILENO, bytes); });
+  database::Output out([&](base::BytesView bytes) { return standard_output.write(bytes); });
   base::ProgressBar progress(clock, base::ProgressBar::standard_error(progress_always));
   database::Printer printer(out, format, options.full);
   database::Context context{base::posix_env(), printer, progress, options};
@@ -157,7 +144,7 @@ int run(const Command& command, const database::Options& options, database::Form
   printer.end_table();
   out.flush();
   progress.clear();
-  if (out.closed()) return 0;
+  if (out.closed()) return done && *done == Exit::kDamage ? static_cast<int>(*done) : 0;
   if (!done) return complain(base::printable(done.error().message()), code_of(done.error()));
   if (*done == Exit::kNoVerdict) complain("a member writes to the database too fast for a consistent answer; stop the member, or save a snapshot and use that", *done);
   if (context.bad_checksums == 0 && context.undecodable == 0) return static_cast<int>(*done);
@@ -166,11 +153,7 @@ int run(const Command& command, const database::Options& options, database::Form
                   *done == Exit::kNoVerdict ? *done : Exit::kDamage);
 }
 
-}  // namespace
-
-int main(int argc, char** argv) {
-  base::hold_standard_files();
-  std::signal(SIGPIPE, SIG_IGN);
+int parse_and_run(int argc, char** argv, base::StandardOutput& standard_output) {
   std::vector<std::string> words(argv + 1, argv + argc);
   // PATH may come first, or alone.
   if (!words.empty() && !words[0].empty() && words[0][0] != '-' && !is_command(words[0])) {
@@ -216,7 +199,7 @@ int main(int argc, char** argv) {
         for (const std::string& name : option->get_lnames()) flags.push_back("--" + name);
       completed.push_back({command->name, command->about, std::move(flags)});
     }
-    write_all(STDOUT_FILENO, mvccdump::completion_script(shell, completed));
+    standard_output.write(mvccdump::completion_script(shell, completed));
     return 0;
   }
 
@@ -227,7 +210,16 @@ int main(int argc, char** argv) {
     // KEY and PATH may be swapped.
     if (!options.key.empty() && !base::posix_env().exists(options.path) && base::posix_env().exists(options.key)) std::swap(options.path, options.key);
     const auto format = output == "json" ? database::Format::kJson : output == "yaml" ? database::Format::kYaml : database::Format::kTable;
-    return run(*command, options, format, progress);
+    return run(*command, options, format, progress, standard_output);
   }
   return static_cast<int>(Exit::kCannot);
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  base::hold_standard_files();
+  std::signal(SIGPIPE, SIG_IGN);
+  base::StandardOutput standard_output("mvccdump");
+  return standard_output.exit_code(parse_and_run(argc, argv, standard_output), static_cast<int>(Exit::kCannot));
 }

@@ -7,6 +7,7 @@
 
 #include <etcdpp/base/progress_bar.h>
 #include <etcdpp/base/standard_files.h>
+#include <etcdpp/base/standard_output.h>
 #include <etcdpp/inspect/log/dump.h>
 
 #include "completion.h"
@@ -22,38 +23,34 @@ using waldump::Question;
 constexpr auto kSettle = std::chrono::milliseconds(20);
 constexpr auto kFollow = std::chrono::milliseconds(100);
 
-base::Result<inspect::log::Ending> answer(const waldump::Request& request, const inspect::log::DumpHooks& hooks) {
+base::Result<inspect::log::Ending> answer(const waldump::Request& request, const inspect::log::DumpHooks& hooks, const inspect::log::Sink& sink) {
   base::Env& env = base::posix_env();
   const inspect::log::DumpOptions& options = request.options;
   switch (request.question) {
-    case Question::kVerify: return inspect::log::verify(env, request.paths, options.style, hooks, waldump::write_all);
-    case Question::kSummary: return inspect::log::summarise(env, request.paths, options.filter, options.style, hooks, waldump::write_all);
-    case Question::kHistory: return inspect::log::history(env, request.paths, request.history_key, options.style, hooks, waldump::write_all);
-    case Question::kDiff: return inspect::log::diff(env, request.paths.front(), request.argument, options.style, hooks, waldump::write_all);
+    case Question::kVerify: return inspect::log::verify(env, request.paths, options.style, hooks, sink);
+    case Question::kSummary: return inspect::log::summarise(env, request.paths, options.filter, options.style, hooks, sink);
+    case Question::kHistory: return inspect::log::history(env, request.paths, request.history_key, options.style, hooks, sink);
+    case Question::kDiff: return inspect::log::diff(env, request.paths.front(), request.argument, options.style, hooks, sink);
     case Question::kSalvage: {
       // Damage in the old log is not a failure of salvage: the user called it because of that damage.
-      auto salvaged = inspect::log::salvage(env, request.paths, request.argument, options.style, hooks, waldump::write_all);
+      auto salvaged = inspect::log::salvage(env, request.paths, request.argument, options.style, hooks, sink);
       if (salvaged) *salvaged = inspect::log::Ending::kIntact;
       return salvaged;
     }
     case Question::kFrames:
     case Question::kCompletion: break;
   }
-  return inspect::log::dump(env, request.paths, options, hooks, waldump::write_all);
+  return inspect::log::dump(env, request.paths, options, hooks, sink);
 }
 
-}  // namespace
-
-int main(int argc, char** argv) {
-  base::hold_standard_files();
-  std::signal(SIGPIPE, SIG_IGN);
+int run(int argc, char** argv, base::StandardOutput& output) {
   waldump::Parsed parsed = waldump::parse_command_line(argc, argv);
   if (!parsed.request) return parsed.exit_code;
   waldump::Request& request = *parsed.request;
   if (request.question == Question::kCompletion) {
     const std::string script = waldump::completion_script(request.argument, parsed.flags);
     if (script.empty()) std::fprintf(stderr, "waldump: there are completions for bash, zsh and fish only; run for example: waldump completion bash\n");
-    waldump::write_all(script);
+    output.write(script);
     return script.empty() ? 2 : 0;
   }
   request.options.style.color = request.options.style.is_text() && (request.color == waldump::ColorChoice::kAlways ||
@@ -74,11 +71,20 @@ int main(int argc, char** argv) {
     bar.clear();
     return waldump::wait_for_more(kFollow);
   };
-  const auto ending = answer(request, hooks);
+  const auto ending = answer(request, hooks, [&](std::string_view bytes) { return output.write(bytes); });
   bar.clear();
   if (!ending) {
     std::fprintf(stderr, "waldump: %s\n", base::printable(ending.error().message()).c_str());
     return 1;
   }
   return static_cast<int>(*ending);
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  base::hold_standard_files();
+  std::signal(SIGPIPE, SIG_IGN);
+  base::StandardOutput output("waldump");
+  return output.exit_code(run(argc, argv, output), 1);
 }

@@ -5,23 +5,9 @@
 
 #include <cerrno>
 #include <cstdlib>
+#include <string_view>
 
 namespace etcdpp::waldump {
-
-bool write_all(std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t n = ::write(STDOUT_FILENO, bytes.data(), bytes.size());
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0 && errno == EAGAIN) {
-      pollfd room{STDOUT_FILENO, POLLOUT, 0};
-      ::poll(&room, 1, -1);
-      continue;
-    }
-    if (n <= 0) return false;
-    bytes.remove_prefix(static_cast<std::size_t>(n));
-  }
-  return true;
-}
 
 bool output_is_terminal() { return ::isatty(STDOUT_FILENO) == 1; }
 

@@ -1,12 +1,8 @@
 #pragma once
 
 #include <chrono>
-#include <string_view>
 
 namespace etcdpp::waldump {
-
-/// Writes all bytes to standard output. Returns false if nobody reads it any more (`| head`).
-bool write_all(std::string_view bytes);
 
 /// Whether to use colours: standard output is a terminal, TERM is not "dumb", and NO_COLOR is not set.
 bool output_has_colors();

@@ -13,7 +13,8 @@ void hold_standard_files() {
   for (int descriptor = STDIN_FILENO; descriptor <= STDERR_FILENO; ++descriptor) {
     if (::syscall(SYS_fcntl, descriptor, F_GETFD) >= 0) continue;
     // The lowest free number is the missing one, because those below it are taken.
-    if (::syscall(SYS_openat, AT_FDCWD, "/dev/null", O_RDWR) != descriptor) std::abort();
+    // Standard output cannot be written, so that its loss is noticed.
+    if (::syscall(SYS_openat, AT_FDCWD, "/dev/null", descriptor == STDOUT_FILENO ? O_RDONLY : O_RDWR) != descriptor) std::abort();
   }
 }
 
