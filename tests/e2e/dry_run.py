@@ -45,6 +45,9 @@ def main():
 
         code, text = forecast("compaction", "compaction", "--dry-run", "0")
         check("compaction 0 is possible, and removes nothing", code == run("compaction", "0")[0] == 0 and "remove nothing" in text, text)
+        for revision in ("0", "1", "1", "0"):
+            planned, done = forecast("compaction", "compaction", "--dry-run", revision), run("compaction", revision)
+            check_equal(f"compaction {revision} ends as its dry run", planned[0], done[0])
         code, text = forecast("compaction", "compaction", "--dry-run", "10")
         check("compaction", code == 0 and "Nobody could read the 9 revisions from 1 to 9 any more" in text and text.endswith(NOTHING), text)
         check_equal("old revisions are still there", run("get", "app/00", "--rev", "5")[1], "app/00\nv\n")

@@ -145,7 +145,12 @@ watch k1 --rev 2 -w protobuf ^C
 watch k --prefix --rev 2 -w protobuf ^C
 watch k1 --rev 2 -w table ^C
 watch k1 --rev 2 -w bogus
-watch -i < watch k1 --rev 2\n
+watch -i < watch nothing\n
+--rev 2 get k1
+--limit 1 --sort-by MODIFY get k --prefix
+--limit 2 get k --prefix --sort-by VALUE
+--keys-only=true --order DESCEND get k --prefix
+--rev 2 watch k1 ^C
 watch -i < bogus\n
 watch -i < \n
 watch --interactive <closed

@@ -94,6 +94,14 @@ def main():
         source.ctl("put", "c/2", "new")
         with Mirror(CTL, source, destination, "--prefix", "c/", "--dest-prefix", "from/", "--rev", str(revision + 1), "--max-txn-ops", "1"):
             wait_until("--rev", lambda: pairs(destination, "from/") == {"from/2": "new"})
+        for key, size in (("large/1", 900_000), ("large/2", 900_000), ("large/3", 1_572_000), ("large/4", 1)):
+            source.ctl("put", key, stdin=b"v" * size)
+        with Mirror(CTL, source, destination, "--prefix", "large/"):
+            wait_equal("large values", source, "large/", destination, "large/")
+        strict = Member(CTL, SERVER, os.path.join(WORK, "strict.etcd"), {"--max-txn-ops": "10"}).must_be_ready()
+        members.append(strict)
+        with Mirror(CTL, source, strict, "--prefix", "a/000"):
+            wait_equal("a destination with lower limits", source, "a/000", strict, "a/000")
         source.ctl("compaction", str(revision + 1))
         code, text = source.ctl("make-mirror", "--rev", str(revision), f"127.0.0.1:{destination.port}")
         check("a compacted revision ends it", code == 1 and "required revision has been compacted" in text, (code, text))

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 
 #include "globals.h"
 
@@ -141,15 +142,8 @@ std::vector<FlagSpec> own_flags(const Command& command) {
   return flags;
 }
 
-}  // namespace
-
-const Command& root_command(std::string_view program) {
-  static const Command client = client_tree();
-  static const Command files = file_tree();
-  return program == kFileProgram ? files : client;
-}
-
-std::expected<Found, std::string> find_command(std::string_view program, const std::vector<std::string>& arguments) {
+/// Follows the words from the root down. `expected` are flags that may stand before their command.
+std::expected<Found, std::string> descend(std::string_view program, const std::vector<std::string>& arguments, const Flags& expected) {
   Found found{.path = {&root_command(program)}, .arguments = {}};
   Flags known(flags_of(found));
   std::size_t i = 0;
@@ -158,7 +152,7 @@ std::expected<Found, std::string> find_command(std::string_view program, const s
     if (argument == "--") break;
     if (argument.size() > 1 && argument[0] == '-') {
       found.arguments.push_back(argument);
-      if (known.takes_next(argument) && i + 1 < arguments.size()) found.arguments.push_back(arguments[++i]);
+      if ((known.takes_next(argument) || expected.takes_next(argument)) && i + 1 < arguments.size()) found.arguments.push_back(arguments[++i]);
       continue;
     }
     const auto [child, absent] = child_named(found.command(), argument);
@@ -174,6 +168,39 @@ std::expected<Found, std::string> find_command(std::string_view program, const s
   }
   found.arguments.insert(found.arguments.end(), arguments.begin() + static_cast<std::ptrdiff_t>(i), arguments.end());
   return found;
+}
+
+/// Whether the arguments name this command, if they are read with its flags.
+bool fits(std::string_view program, const std::vector<std::string>& arguments, const Found& candidate) {
+  const auto found = descend(program, arguments, Flags(flags_of(candidate)));
+  return found && found->path == candidate.path;
+}
+
+std::optional<Found> first_that_fits(std::string_view program, const std::vector<std::string>& arguments, const Found& parent) {
+  for (const Command& child : parent.command().children) {
+    Found candidate = parent;
+    candidate.path.push_back(&child);
+    if (child.run && fits(program, arguments, candidate)) return candidate;
+    if (auto below = first_that_fits(program, arguments, candidate)) return below;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+const Command& root_command(std::string_view program) {
+  static const Command client = client_tree();
+  static const Command files = file_tree();
+  return program == kFileProgram ? files : client;
+}
+
+std::expected<Found, std::string> find_command(std::string_view program, const std::vector<std::string>& arguments) {
+  // A flag may stand before its command. Whether the next word is its value then depends on the command.
+  auto plain = descend(program, arguments, Flags({}));
+  if (plain && plain->command().run && fits(program, arguments, *plain)) return plain;
+  if (const auto other = first_that_fits(program, arguments, {.path = {&root_command(program)}, .arguments = {}}))
+    return descend(program, arguments, Flags(flags_of(*other)));
+  return plain;
 }
 
 std::vector<FlagSpec> flags_of(const Found& found) {

@@ -65,8 +65,15 @@ Outcome<Forecast> forecast_compaction(Session& session, std::int64_t revision) {
   if (revision > now) return refused("mvcc: required revision is a future revision");
   const auto compacted = compacted_revision(**client, session.short_call());
   if (!compacted) return failed(compacted.error());
-  // A store that was never compacted accepts revision 0, too.
-  if (revision <= (*compacted == 0 ? -1 : *compacted)) return refused("mvcc: required revision has been compacted");
+  std::int64_t last = *compacted;
+  if (last == 0 && revision <= 1) {
+    // No read notices a compaction at revision 0 or 1. A hash names it, and says -1 if there was none.
+    pb::HashKVRequest present_hash;
+    present_hash.set_revision(now);
+    const auto hash = (*client)->hash_kv(present_hash, session.short_call());
+    last = hash ? hash->compact_revision() : -1;
+  }
+  if (revision <= last) return refused("mvcc: required revision has been compacted");
   const std::int64_t oldest = std::max<std::int64_t>(*compacted, 1);
   if (revision <= oldest) return Forecast{.what = "This would remove nothing, because there is no history before revision " + std::to_string(revision) + "."};
   return Forecast{.what = "This would remove the history before revision " + std::to_string(revision) + ". Nobody could read the " +

@@ -64,8 +64,6 @@ Outcome<> set_sorting(const Flags& flags, pb::RangeRequest& request) {
     request.set_sort_target(pb::RangeRequest::VERSION);
   else if (wanted != "KEY" && !target.empty())
     return fail(kBadFeature, "bad sort target " + target);
-  // Keys are sorted in ascending order anyway. Any other target needs an explicit order.
-  if (!wanted.empty() && wanted != "KEY" && order.empty()) request.set_sort_order(pb::RangeRequest::ASCEND);
   return {};
 }
 

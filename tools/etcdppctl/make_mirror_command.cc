@@ -61,7 +61,23 @@ class Destination {
     return {};
   }
 
-  bool is_large() const { return txn_.ByteSizeLong() >= kTxnBytes; }
+  /// Adds a key of the first copy. Such keys need not stay together, so the transactions stay small.
+  base::Result<> copy(const mvccpb::KeyValue& kv) {
+    if (txn_.success_size() >= most_operations_ || txn_.ByteSizeLong() + kv.ByteSizeLong() > kTxnBytes) ETCDPP_TRY(commit_copies());
+    return put(kv);
+  }
+
+  /// Like commit(). If the transaction exceeds a limit of the destination, it sends each key alone, as etcdctl does.
+  base::Result<> commit_copies() {
+    auto whole = commit();
+    if (whole || (whole.error().code != client::StatusCode::kInvalidArgument && whole.error().code != client::StatusCode::kResourceExhausted)) return whole;
+    for (const pb::RequestOp& op : txn_.success()) {
+      if (auto done = client_.put(op.request_put()); !done) return done.error();
+      report_.add(1);
+    }
+    txn_.Clear();
+    return {};
+  }
 
   base::Result<> commit() {
     if (txn_.success().empty()) return {};
@@ -94,14 +110,11 @@ base::Result<std::int64_t> copy_keys(client::Client& source, const std::string& 
     if (!response) return response.error();
     // All pages show the same revision.
     if (page.revision() == 0) page.set_revision(response->header().revision());
-    for (const auto& kv : response->kvs()) {
-      ETCDPP_TRY(destination.put(kv));
-      if (destination.is_large()) ETCDPP_TRY(destination.commit());
-    }
+    for (const auto& kv : response->kvs()) ETCDPP_TRY(destination.copy(kv));
     if (!response->more() || response->kvs().empty()) break;
     page.set_key(response->kvs().rbegin()->key() + '\0');
   }
-  ETCDPP_TRY(destination.commit());
+  ETCDPP_TRY(destination.commit_copies());
   return page.revision();
 }
 
