@@ -23,6 +23,8 @@ class MemoryEnv final : public base::Env {
     if (there == files_.end()) {
       if (mode == base::OpenMode::kReadOnly || mode == base::OpenMode::kReadWrite) return base::errno_error(ENOENT, path);
       there = files_.emplace(path, std::make_shared<std::string>()).first;
+    } else if (mode == base::OpenMode::kCreateNew) {
+      return base::errno_error(EEXIST, path);
     } else if (mode == base::OpenMode::kCreateTruncate) {
       there->second->clear();
     }

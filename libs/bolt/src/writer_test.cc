@@ -119,6 +119,20 @@ TEST_CASE("bolt: a file is there whole or not at all, and never written over") {
   CHECK(again.error().code == Errc::kExists);
 }
 
+TEST_CASE("bolt: a writer touches no file that it has not made") {
+  const Folder folder;
+  spill(folder / "db.part", "the rest of an interrupted save");
+  REQUIRE(FileWriter::create(base::posix_env(), folder / "db").has_value());
+  write_database(folder / "db", example_rows(1, 10, 10));
+  CHECK(slurp(folder / "db.part") == "the rest of an interrupted save");
+
+  const auto late = FileWriter::create(base::posix_env(), folder / "late");
+  REQUIRE(feed((*late)->rows(), example_rows(1, 10, 10)).has_value());
+  spill(folder / "late", "made meanwhile");
+  CHECK((*late)->finish().error().code == Errc::kExists);
+  CHECK(slurp(folder / "late") == "made meanwhile");
+}
+
 TEST_CASE("bolt: a trailer is written, found right, and found wrong") {
   const Folder folder;
   auto file = FileWriter::create(base::posix_env(), folder / "snapshot");

@@ -123,7 +123,7 @@ base::Result<Exit> salvage_command(Context& context) {
 
   // The file is read more than once. The first pass collects only the rows outside of the trees, and the last one
   // merges them.
-  ETCDPP_ASSIGN(const auto outside, Spill::create(context.env, options.other + ".part.rows"));
+  ETCDPP_ASSIGN(const auto outside, Spill::create(context.env, options.other));
   context.progress.begin("looking for rows", 0);
   std::uint64_t refused = 0;
   CompactionEvidence evidence;

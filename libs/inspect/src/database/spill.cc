@@ -5,15 +5,13 @@
 
 namespace etcdpp::inspect::database {
 
-base::Result<std::unique_ptr<Spill>> Spill::create(base::Env& env, const std::string& path) {
-  ETCDPP_ASSIGN(auto file, env.open(path, base::OpenMode::kCreateTruncate, 0600));
-  return std::unique_ptr<Spill>(new Spill(env, path, std::move(file)));
+base::Result<std::unique_ptr<Spill>> Spill::create(base::Env& env, const std::string& stem) {
+  ETCDPP_ASSIGN(auto file, base::TemporaryFile::create(env, stem, ".part.rows"));
+  return std::unique_ptr<Spill>(new Spill(std::move(file)));
 }
 
-Spill::~Spill() { static_cast<void>(env_.remove(path_)); }
-
 base::Result<> Spill::flush() {
-  ETCDPP_TRY(file_->write_at(written_, gathered_));
+  ETCDPP_TRY(file_.file().write_at(written_, gathered_));
   written_ += gathered_.size();
   gathered_.clear();
   return {};
@@ -28,8 +26,8 @@ base::Result<> Spill::add(Bucket bucket, base::BytesView key, base::BytesView va
 
 base::Result<base::Bytes> Spill::value(const Entry& entry) {
   base::Bytes out(entry.size, '\0');
-  ETCDPP_ASSIGN(const std::size_t got, file_->read_at(entry.offset, out.data(), out.size()));
-  if (got != out.size()) return base::errno_error(EIO, path_ + ": the temporary file has become shorter; another program must have changed it");
+  ETCDPP_ASSIGN(const std::size_t got, file_.file().read_at(entry.offset, out.data(), out.size()));
+  if (got != out.size()) return base::errno_error(EIO, file_.path() + ": the temporary file has become shorter; another program must have changed it");
   return out;
 }
 

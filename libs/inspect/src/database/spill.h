@@ -8,6 +8,7 @@
 
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/result.h>
+#include <etcdpp/base/temporary.h>
 #include <etcdpp/inspect/database/source.h>
 
 namespace etcdpp::inspect::database {
@@ -24,8 +25,8 @@ class Spill {
     std::uint64_t size = 0;
   };
 
-  static base::Result<std::unique_ptr<Spill>> create(base::Env& env, const std::string& path);
-  ~Spill();
+  /// The file gets a new name that begins with `stem`.
+  static base::Result<std::unique_ptr<Spill>> create(base::Env& env, const std::string& stem);
 
   base::Result<> add(Bucket bucket, base::BytesView key, base::BytesView value);
   /// Sorts by bucket and key. If a row has several versions, one is kept: the one with the greatest index or term if
@@ -39,12 +40,10 @@ class Spill {
   std::uint64_t ambiguous() const { return ambiguous_; }
 
  private:
-  Spill(base::Env& env, std::string path, std::unique_ptr<base::File> file) : env_(env), path_(std::move(path)), file_(std::move(file)) {}
+  explicit Spill(base::TemporaryFile file) : file_(std::move(file)) {}
   base::Result<> flush();
 
-  base::Env& env_;
-  const std::string path_;
-  std::unique_ptr<base::File> file_;
+  base::TemporaryFile file_;
   base::Bytes gathered_;
   std::uint64_t written_ = 0;
   std::uint64_t ambiguous_ = 0;
