@@ -10,3 +10,10 @@ add_test(NAME tidy_locks
   COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/locks.py" "${CMAKE_SOURCE_DIR}" "$<TARGET_PROPERTY:etcdpp_messages,BINARY_DIR>/gen")
 set_tests_properties(tidy_locks PROPERTIES SKIP_RETURN_CODE 77)
 set_tests_properties(tidy_self_test tidy tidy_headers tidy_locks PROPERTIES LABELS "tidy" TIMEOUT 600)
+
+foreach(linter clang_format clang_tidy ruff mypy gofmt go_vet shellcheck)
+  add_test(NAME lint_${linter}
+    COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/lint.py" "${CMAKE_SOURCE_DIR}" "${CMAKE_BINARY_DIR}" ${linter})
+  set_tests_properties(lint_${linter} PROPERTIES LABELS "tidy" TIMEOUT 1800 SKIP_RETURN_CODE 77)
+endforeach()
+set_tests_properties(lint_clang_tidy tidy_headers tidy_locks PROPERTIES PROCESSORS 2)
