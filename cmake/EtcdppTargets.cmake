@@ -64,3 +64,11 @@ function(etcdpp_add_tool name)
   target_link_libraries(${name} PRIVATE etcdpp_options ${arg_DEPS})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
 endfunction()
+
+# etcdpp_tests_use_etcd(<test>…) gives these tests the programs of a real etcd, in the folder that ETCD_TOOLS names. The
+# test etcd_tools builds them once, before all others. Without Go the folder stays empty, and a test that can then check
+# nothing exits with 77.
+function(etcdpp_tests_use_etcd)
+  set_property(TEST ${ARGN} APPEND PROPERTY ENVIRONMENT "ETCD_TOOLS=${CMAKE_BINARY_DIR}/interop")
+  set_tests_properties(${ARGN} PROPERTIES FIXTURES_REQUIRED etcd SKIP_RETURN_CODE 77)
+endfunction()

@@ -16,3 +16,4 @@ etcdpp_add_test(transport_etcd_test
   DEPS etcdpp::transport etcdpp::proto etcdpp_test_support
   LABELS interop)
 set_property(TEST transport_etcd_test APPEND PROPERTY ENVIRONMENT "ETCD=${CMAKE_BINARY_DIR}/interop/etcd")
+etcdpp_tests_use_etcd(transport_etcd_test)

@@ -21,3 +21,4 @@ add_test(NAME crash_finds_missing_fdatasync COMMAND "${CMAKE_CURRENT_SOURCE_DIR}
 set_tests_properties(crash_unsynced crash_finds_missing_fdatasync PROPERTIES
   ENVIRONMENT "ETCDPPD=$<TARGET_FILE:etcdppd>;INTEROP_BUILD=${CMAKE_BINARY_DIR}/interop/unsynced;WALDUMP=$<TARGET_FILE:waldump>;LOSE_UNSYNCED=$<TARGET_FILE:lose_unsynced>;CRASH_PRELOAD=$<TARGET_FILE:unsynced_preload>"
   LABELS interop TIMEOUT 900 SKIP_RETURN_CODE 77 RESOURCE_LOCK interop)
+etcdpp_tests_use_etcd(crash_unsynced crash_finds_missing_fdatasync)

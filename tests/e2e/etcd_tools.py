@@ -11,7 +11,7 @@ INTEROP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "intero
 def etcd_tools():
     """The folder with etcd, etcdctl and etcdutl: ETCD_TOOLS, or the one in which they are built. None without Go."""
     if folder := os.environ.get("ETCD_TOOLS"):
-        return folder
+        return folder if os.path.exists(os.path.join(folder, "etcd")) else None
     build = os.environ.setdefault("INTEROP_BUILD", os.path.abspath(os.path.join(INTEROP, "..", "..", "build", "interop")))
     done = subprocess.run([os.path.join(INTEROP, "run"), "tools"], check=False)
     if done.returncode == 77:

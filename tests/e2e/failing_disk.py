@@ -120,7 +120,7 @@ def floods():
 def main():
     if shutil.which("strace") is None:
         print("SKIPPED: there is no strace, which makes calls fail")
-        return
+        sys.exit(77)
     member = start("probe")
     tracer = Tracer(member)
     possible = tracer.attached
@@ -128,7 +128,7 @@ def main():
     member.end()
     if not possible:
         print(f"SKIPPED: strace may not attach here: {tracer.said.strip()}")
-        return
+        sys.exit(77)
     fails("fdatasync-EIO", "fdatasync:error=EIO:when=3", ["Input/output error"])
     fails("write-EIO", "pwrite64:error=EIO:when=3", ["Input/output error"])
     fails("write-ENOSPC", "pwrite64:error=ENOSPC:when=3", ["No space left on device"])

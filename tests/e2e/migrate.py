@@ -83,7 +83,7 @@ def compare_with_etcdutl(etcdutl, directory):
 def main():
     tools = etcd_tools()
     if not tools:
-        print("skipped: there is no Go to build the real etcd", flush=True)
+        print("SKIPPED: there is no Go to build the real etcd", flush=True)
         sys.exit(77)
     etcd, directory = os.path.join(tools, "etcd"), os.path.join(WORK, "m1.etcd")
     member = None

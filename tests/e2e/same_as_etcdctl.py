@@ -165,7 +165,7 @@ def main():
     tools = etcd_tools()
     if not tools:
         print("SKIPPED: the comparison with etcdctl, because it cannot be built without Go", flush=True)
-        return
+        sys.exit(77)
     folder = tempfile.mkdtemp(prefix="same-as-etcdctl-")
     ours = os.path.join(folder, "etcdctl")
     clients = {"etcdctl": os.path.join(tools, "etcdctl"), "etcdppctl": ours}

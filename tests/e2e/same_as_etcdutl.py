@@ -148,7 +148,7 @@ def main():
     tools = etcd_tools()
     if not tools:
         print("SKIPPED: the comparison with etcdutl, because it cannot be built without Go", flush=True)
-        return
+        sys.exit(77)
     work = tempfile.mkdtemp(prefix="same-as-etcdutl-")
     ours = os.path.join(work, "etcdutl")
     try:

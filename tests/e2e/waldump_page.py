@@ -39,7 +39,7 @@ def pattern(lines):
 def main():
     if not os.path.isdir(SAMPLES):
         print(f"SKIPPED: {SAMPLES} is not there; the commands of docs/WALDUMP.md were not run")
-        return 0
+        return 77
     work = tempfile.mkdtemp(prefix="etcdpp-waldump-page-")
     failures = 0
     try:

@@ -4,6 +4,10 @@ if(NOT TARGET etcdppd)
   return()
 endif()
 
+add_test(NAME etcd_tools COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" tools)
+set_tests_properties(etcd_tools PROPERTIES
+  ENVIRONMENT "INTEROP_BUILD=${CMAKE_BINARY_DIR}/interop" FIXTURES_SETUP etcd LABELS interop TIMEOUT 1800 SKIP_RETURN_CODE 77 COST 1000)
+
 # interop_test(<suite> TIMEOUT <seconds>) registers one suite of `run`.
 function(interop_test suite)
   cmake_parse_arguments(arg "" "TIMEOUT" "" ${ARGN})
@@ -18,6 +22,7 @@ function(interop_test suite)
   # Each suite starts a server and, the first time, a compiler, so they do not run at the same time.
   set_tests_properties(${suite} PROPERTIES
     ENVIRONMENT "${environment}" LABELS interop TIMEOUT ${arg_TIMEOUT} SKIP_RETURN_CODE 77 RESOURCE_LOCK interop)
+  etcdpp_tests_use_etcd(${suite})
 endfunction()
 
 interop_test(interop TIMEOUT 600)

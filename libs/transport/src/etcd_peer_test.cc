@@ -2,6 +2,7 @@
 // other passes here: elections, entries, a forwarded proposal, and a database in each direction.
 
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
 #include <regex>
 
@@ -172,8 +173,9 @@ net::OutgoingRequest json(const std::string& target, const std::string& body) {
 TEST_CASE("transport: a real etcd leads it, feeds it, and takes its messages") {
   const char* const etcd = std::getenv("ETCD");
   if (etcd == nullptr || ::access(etcd, X_OK) != 0) {
-    MESSAGE("SKIPPED: there is no etcd (environment variable ETCD), so nothing is exchanged with a real one");
-    return;
+    std::puts("SKIPPED: there is no etcd (environment variable ETCD), so nothing is exchanged with a real one");
+    std::fflush(stdout);
+    std::_Exit(77);
   }
   Folder folder;
   const std::string host = "http://127.0.0.1:";
