@@ -4,6 +4,7 @@
 //     put_generator --connect 127.0.0.1:2379 --connections 10 --streams 100 --calls 100000
 //                   [--value-bytes 256 [--value-bytes-to 30000 --seed 1]]
 //                   [--key-prefix bench/] [--first 0] [--read-of 300000 [--linearizable 1]] [--update-of 300000] [--rate 1000]
+//                   [--cert client.pem --key client.key]
 //
 // A key is the prefix and a number of ten digits. All keys are different. With --read-of, the calls are serializable
 // Ranges instead: each reads one of the keys that a previous run with that many puts has written, in scattered order.
@@ -11,6 +12,8 @@
 //
 // With --rate, so many calls a second begin, as long as a stream is free. Their latency counts from the moment at which they
 // should have begun.
+//
+// With --cert and --key, the connections use TLS. The server is not verified.
 //
 // SIGTERM ends the run early, with the figures of the calls that were answered. The output is one line of JSON: calls
 // per second, the latency from the call to its complete answer in microseconds, and the number of calls that were
@@ -43,6 +46,8 @@
 #include <utility>
 #include <vector>
 
+#include "tls_session.h"
+
 namespace {
 
 using SteadyClock = std::chrono::steady_clock;
@@ -64,6 +69,8 @@ struct Options {
   std::uint64_t update_of = 0;
   bool linearizable = false;
   std::uint64_t rate = 0;  // calls a second; 0: as many as possible
+  std::string cert;
+  std::string key;
 };
 
 [[noreturn]] void die(const std::string& what) {
@@ -94,6 +101,8 @@ Options parse(int argc, char** argv) {
     else if (flag == "--update-of") options.update_of = number();
     else if (flag == "--linearizable") options.linearizable = number() != 0;
     else if (flag == "--rate") options.rate = number();
+    else if (flag == "--cert") options.cert = value;
+    else if (flag == "--key") options.key = value;
     else die("unknown flag " + std::string(flag));
   }
   if (argc % 2 == 0) die("every flag has a value");
@@ -177,6 +186,10 @@ class Connection {
     if (::connect(fd_, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) die("cannot connect to " + run.authority);
     const int on = 1;
     ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    if (!run.options.cert.empty()) {
+      tls_ = etcdpp::bench::TlsSession::connect(fd_, run.options.cert, run.options.key);
+      if (!tls_) die("no TLS handshake with " + run.authority + "; look at --cert, --key and the server's log");
+    }
 
     nghttp2_session_callbacks* callbacks = nullptr;
     nghttp2_session_callbacks_new(&callbacks);
@@ -204,7 +217,9 @@ class Connection {
     static std::array<std::uint8_t, 256 * 1024> buffer;
     const ssize_t got = ::recv(fd_, buffer.data(), buffer.size(), MSG_DONTWAIT);
     if (got == 0 || (got < 0 && errno != EAGAIN)) die("the server closed a connection");
-    if (got > 0 && nghttp2_session_mem_recv(session_, buffer.data(), static_cast<std::size_t>(got)) < 0) die("the server broke HTTP/2");
+    std::string_view bytes(reinterpret_cast<const char*>(buffer.data()), static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
+    if (tls_ && !tls_->decrypt(bytes)) die("the server ended a TLS session");
+    if (nghttp2_session_mem_recv(session_, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size()) < 0) die("the server broke HTTP/2");
     write();
   }
 
@@ -236,6 +251,7 @@ class Connection {
     const std::uint8_t* bytes = nullptr;
     for (ssize_t n; (n = nghttp2_session_mem_send(session_, &bytes)) > 0;)
       out_.append(reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(n));
+    if (tls_ && !tls_->encrypt(out_)) die("a TLS session broke");
     // The socket blocks. The number of streams limits the data that is on its way.
     for (std::size_t sent = 0; sent < out_.size();) {
       const ssize_t n = ::send(fd_, out_.data() + sent, out_.size() - sent, MSG_NOSIGNAL);
@@ -281,6 +297,7 @@ class Connection {
   std::vector<Call> calls_;
   std::vector<Call*> free_;  // that wait until a call is due
   int fd_ = -1;
+  std::unique_ptr<etcdpp::bench::TlsSession> tls_;
   nghttp2_session* session_ = nullptr;
   std::string out_;
 };
