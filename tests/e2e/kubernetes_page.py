@@ -1,138 +1,111 @@
 #!/usr/bin/env python3
-"""Runs every command of docs/operations/kubernetes.md on a member that has a Deployment, and on a damaged copy of its database.
+"""Runs every command of docs/operations/kubernetes.md on a member that has a namespace, and on damaged databases.
 
 usage: kubernetes_page.py <etcdppctl> <etcdppd>          (mvccdump and waldump are expected beside etcdppd)
 
-There is no Kubernetes here: `kubectl apply` keeps what it gets. "damaged.db" is a database in which every page that leads to
-others is empty, so no row can be found in its place.
+This test writes and deletes the objects as the API server would. tests/kubernetes has a real one.
 """
 
 import base64
-import json
 import os
 import re
 import shutil
-import struct
 import subprocess
 import sys
 import tempfile
-import urllib.request
 
-from member import ENV, Member, check, check_equal, end, wait_until
+from kubernetes_values import damage, deployment, namespace
+from member import ENV, Member, check, check_equal, end, read, wait_until
 from page import pattern, steps
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
-ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
+PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "docs", "operations", "kubernetes.md")
 WORK = tempfile.mkdtemp(prefix="etcdpp-kubernetes-page-")
 DATA = WORK + "/var/lib/etcd"
-KEY = "/registry/deployments/shop/web"
-PAGE_SIZE = 4096
+SHOP, WEB, SECRET = "/registry/namespaces/shop", "/registry/deployments/shop/web", "/registry/secrets/shop/database"
+OBJECTS = {SHOP: namespace(), WEB: deployment(0), SECRET: b"k8s:enc:aescbc:v1:key1:\xff\x00\x80"}
 
 
-def varint(number):
-    out = bytearray()
-    while number >= 0x80:
-        out.append(number & 0x7F | 0x80)
-        number >>= 7
-    return bytes(out) + bytes([number])
+def encoded(value):
+    return base64.b64encode(value.encode() if isinstance(value, str) else value).decode()
 
 
-def field(number, value):
-    """A field of a protobuf message: a number, or the bytes of a text or a message."""
-    if isinstance(value, int):
-        return varint(number << 3) + varint(value)
-    value = value.encode() if isinstance(value, str) else value
-    return varint(number << 3 | 2) + varint(len(value)) + value
+class Shop:
+    def __init__(self):
+        self.start()
+        for key, value in [(SHOP, namespace()), (WEB, deployment(3)), (WEB, deployment(0)), (SECRET, OBJECTS[SECRET])]:
+            self.put(key, value)
+        self.delete()
+        for i in range(60):
+            self.put(f"/other/{i}", b"x" * 3000)
+        self.member.ctl("snapshot", "save", WORK + "/saved.db")
+        self.member.end()  # so that the database has everything
+        damage(DATA + "/member/etcdpp/data.lmdb", WORK + "/damaged.db")
+        damage(WORK + "/saved.db", WORK + "/damaged-bbolt.db")
+        self.start()
 
+    def start(self):
+        self.member = Member(CTL, SERVER, DATA, log_folder=WORK).must_be_ready()
 
-def deployment(replicas):
-    """As the API server stores it."""
-    container = field(1, "web") + field(2, "example/web:1.2")
-    template = field(1, field(11, field(1, "app") + field(2, "web"))) + field(2, field(2, container))
-    selector = field(1, field(1, "app") + field(2, "web"))
-    message = field(1, field(1, "web") + field(3, "shop")) + field(2, field(1, replicas) + field(2, selector) + field(3, template))
-    return b"k8s\0" + field(1, field(1, "apps/v1") + field(2, "Deployment")) + field(2, message)
+    def put(self, key, value):
+        self.member.call("/v3/kv/txn", {"success": [{"request_put": {"key": encoded(key), "value": encoded(value)}}]})
 
+    def delete(self):
+        self.put(SHOP, namespace(terminating=True))
+        for key in (WEB, SECRET, SHOP):
+            check_equal(f"{key} is deleted", self.member.ctl("del", key), (0, "1\n"))
 
-def damage(source, target):
-    """Empties the branch pages of LMDB or bbolt, whose headers have their flags in different places."""
-    with open(source, "rb") as file:
-        pages = bytearray(file.read())
-    flags_at = 10 if source.endswith(".lmdb") else 8
-    emptied = 0
-    for at in range(2 * PAGE_SIZE, len(pages), PAGE_SIZE):
-        number, = struct.unpack_from("<Q", pages, at)
-        flags, = struct.unpack_from("<H", pages, at + flags_at)
-        if number == at // PAGE_SIZE and flags & 0x0F == 1:
-            pages[at:at + PAGE_SIZE] = bytes(PAGE_SIZE)
-            emptied += 1
-    check(f"{os.path.basename(source)} has pages that lead to others", emptied > 0)
-    with open(target, "wb") as file:
-        file.write(pages)
+    def compact(self):
+        revision = self.member.call("/v3/maintenance/status", {})["header"]["revision"]
+        self.member.call("/v3/kv/compaction", {"revision": revision})
 
+    def objects(self):
+        answer = self.member.call("/v3/kv/range", {"key": encoded("/registry/"), "range_end": encoded("/registry0")})
+        return {base64.b64decode(kv["key"]).decode(): base64.b64decode(kv["value"]) for kv in answer.get("kvs", [])}
 
-def run(command, port):
-    prelude = f"kubectl() {{ test \"$*\" = 'apply -f -' && cat > {WORK}/applied; }}; set -o pipefail; "
-    environment = ENV | {"PATH": os.pathsep.join([os.path.dirname(SERVER), os.path.dirname(CTL), os.environ["PATH"]]), "ETCDCTL_ENDPOINTS": f"127.0.0.1:{port}"}
-    done = subprocess.run(["bash", "-c", prelude + command.replace("/var/lib/etcd", DATA)], cwd=WORK, env=environment, text=True, timeout=120,
-                          capture_output=True, check=False)
-    return done.returncode, done.stdout, done.stderr
+    def run(self, command):
+        path = os.pathsep.join([os.path.dirname(SERVER), os.path.dirname(CTL), os.environ["PATH"]])
+        environment = ENV | {"PATH": path, "ETCDCTL_ENDPOINTS": f"127.0.0.1:{self.member.port}", "TMPDIR": WORK}
+        words = ["bash", "-c", command.replace("/var/lib/etcd", DATA)]
+        return subprocess.run(
+            words, cwd=WORK, env=environment, text=True, timeout=120, capture_output=True, check=False
+        )
 
-
-def applied():
-    path = os.path.join(WORK, "applied")
-    if not os.path.exists(path):
-        return None
-    with open(path, encoding="utf-8") as file:
-        text = file.read()
-    os.remove(path)
-    return text
+    def follow(self, command, expected):
+        """Deletes what the command is to bring back, and runs it."""
+        if "--from" in command:
+            self.delete()
+            self.compact()
+        elif f"undelete {WEB}" in command:
+            self.member.ctl("del", WEB)
+        elif command.startswith("mvccdump get -o"):
+            wait_until("the database has the Deployment", lambda: self.run(command).returncode == 0)
+        done = self.run(command)
+        check(f"{command} succeeds", done.returncode == 0, done)
+        check(f"{command} prints what the page says", re.fullmatch(pattern(expected), done.stdout), done.stdout)
+        if "undelete" in command:
+            check_equal(f"the objects after {command}", self.objects(), {} if "--dry-run" in command else OBJECTS)
 
 
 def main():
-    with open(os.path.join(ROOT, "docs", "operations", "kubernetes.md"), encoding="utf-8") as file:
-        commands = steps(file.read())
-    check("the page has its commands", len(commands) >= 8, len(commands))
+    commands = steps(read(PAGE))
+    check("the page has its commands", len(commands) >= 12, len(commands))
     os.makedirs(os.path.dirname(DATA))
-    member = Member(CTL, SERVER, DATA, log_folder=WORK).must_be_ready()
+    shop = Shop()
     try:
-        # The API server writes with transactions.
-        check_equal("the Deployment is created", member.ctl("put", KEY, stdin=deployment(3)), (0, "OK\n"))
-        put = {"key": base64.b64encode(KEY.encode()).decode(), "value": base64.b64encode(deployment(0)).decode()}
-        request = urllib.request.Request(f"http://127.0.0.1:{member.port}/v3/kv/txn", json.dumps({"success": [{"request_put": put}]}).encode())
-        with urllib.request.urlopen(request, timeout=20) as answer:
-            check_equal("the Deployment is scaled", answer.status, 200)
-        wait_until("the database has the change", lambda: "replicas: 0\n" in run(f"mvccdump get -o yaml /var/lib/etcd {KEY}", member.port)[1])
-        _, before = member.ctl("get", KEY, "-w", "yaml")
-        check("the object is that of the page", "replicas: 0\n" in before and "image: example/web:1.2\n" in before, before)
-        deleted = False
         for command, expected in commands:
-            if "--deleted" in command and not deleted:
-                deleted = True
-                member.ctl("del", KEY)
-                for i in range(60):
-                    member.ctl("put", f"/registry/configmaps/shop/{i}", stdin=b"x" * 3000)
-                member.ctl("snapshot", "save", os.path.join(WORK, "saved.db"))
-                member.end()  # so that the database has everything
-                damage(os.path.join(DATA, "member/etcdpp/data.lmdb"), os.path.join(WORK, "damaged.db"))
-                damage(os.path.join(WORK, "saved.db"), os.path.join(WORK, "damaged-bbolt.db"))
-                member = Member(CTL, SERVER, DATA, log_folder=WORK).must_be_ready()
-            code, printed, complaints = run(command, member.port)
-            check(f"{command} succeeds", code == 0, printed + complaints)
-            check(f"{command} prints what the page says", re.fullmatch(pattern(expected), printed), printed)
-            if "kubectl" in command:
-                check_equal(f"{command} brings the object back", applied(), before)
-        check_equal("the value that was written is the object", member.ctl("get", KEY, "-w", "yaml"), (0, before))
-
+            shop.follow(command, expected)
+        shop.follow("etcdppctl undelete --namespace shop --from damaged-bbolt.db", ["...", "Brought back 3 keys."])
         for database in ("damaged.db", "damaged-bbolt.db"):
-            code, printed, _ = run(f"mvccdump get --deleted -o yaml {database} {KEY}", member.port)
-            check(f"{database}: without --salvage, there is no object", code != 0 and printed == "", (code, printed))
-            code, printed, complaints = run(f"mvccdump get --deleted --salvage -o yaml {database} {KEY} | kubectl apply -f -", member.port)
-            check_equal(f"{database}: one command brings the object back", (code, applied()), (0, before))
-            code, printed, complaints = run(f"mvccdump history --salvage -o yaml {database} {KEY}", member.port)
-            check(f"{database}: the history is there too", code == 0 and "field: spec.replicas\n" in printed and "event: deleted\n" in printed, printed + complaints)
+            done = shop.run(f"mvccdump get --deleted -o yaml {database} {WEB}")
+            check(f"{database}: without --salvage, there is no object", done.returncode != 0 and not done.stdout, done)
+            done = shop.run(f"mvccdump get --deleted --salvage -o yaml {database} {WEB}")
+            check_equal(f"{database}: with it, there is", (0, done.stdout), shop.member.ctl("get", WEB, "-w", "yaml"))
+            done = shop.run(f"mvccdump history --salvage -o yaml {database} {WEB}")
+            has_changes = "field: spec.replicas\n" in done.stdout and "event: deleted\n" in done.stdout
+            check(f"{database}: the history is there too", done.returncode == 0 and has_changes, done)
     finally:
-        member.end()
+        shop.member.end()
         shutil.rmtree(WORK, ignore_errors=True)
     end()
 

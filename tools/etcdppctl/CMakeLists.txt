@@ -8,6 +8,9 @@ add_library(etcdpp_ctl STATIC
   snapshot_download.cc status_command.cc table_printer.cc text_columns.cc top_command.cc top_reading.cc txn_command.cc
   txn_grammar.cc utility_commands.cc watch_command.cc watch_exec.cc write_count.cc yaml_printer.cc zap_log.cc
   printed_command.cc)
+target_sources(etcdpp_ctl PRIVATE
+  record_format.cc undelete_command.cc undelete/choice.cc undelete/cluster_source.cc undelete/file_sources.cc undelete/objects.cc undelete/order.cc
+  undelete/past.cc undelete/plan.cc undelete/report.cc undelete/target.cc)
 target_include_directories(etcdpp_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(etcdpp_ctl PUBLIC etcdpp::client etcdpp::mvcc etcdpp::recovery etcdpp::server PRIVATE etcdpp::inspect etcdpp::kubernetes etcdpp::net etcdpp_options nlohmann_json::nlohmann_json)
 set_source_files_properties(utility_commands.cc PROPERTIES COMPILE_DEFINITIONS "ETCDPP_VERSION=\"${PROJECT_VERSION}\"")
@@ -19,3 +22,5 @@ etcdpp_add_test(etcdppctl_test
     top_reading_test.cc txn_grammar_test.cc
     printed_command_test.cc
   DEPS etcdpp_ctl)
+
+etcdpp_add_test(undelete_test SOURCES undelete/plan_test.cc DEPS etcdpp_ctl)

@@ -89,6 +89,7 @@ Command restore_command();
 Command snapshot_commands();
 Command status_command();
 Command top_command();
+Command undelete_command();
 std::vector<Command> utility_commands();
 
 /// etcdutl waits this long for the lock of a file. Nothing waits here.

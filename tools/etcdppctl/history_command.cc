@@ -10,21 +10,13 @@
 #include "go_text.h"
 #include "kv_requests.h"
 #include "past_changes.h"
+#include "record_format.h"
 #include "session.h"
 
 namespace etcdpp::ctl {
 namespace {
 
 namespace database = inspect::database;
-
-Outcome<database::Format> chosen_format(const Session& session) {
-  if (!session.printer) return fail(kBadFeature, "unsupported output format");
-  const std::string_view name = session.printer->name();
-  if (name == "simple" || name == "table") return database::Format::kTable;
-  if (name == "json") return database::Format::kJson;
-  if (name == "yaml") return database::Format::kYaml;
-  return fail(kBadFeature, std::string(name) + " not supported as output format");
-}
 
 std::unexpected<Failure> nothing_found(const std::string& key, bool prefix) {
   return fail(kError, (prefix ? "there is nothing about keys that begin with " : "there is nothing about the key ") + go_quote(key) +
@@ -58,10 +50,9 @@ Outcome<> run_history(Session& session) {
   if (session.arguments().size() != 1) return fail(kBadArgs, "history needs one argument, the key");
   const std::string& key = session.arguments().front();
   const bool prefix = flags.boolean("prefix");
-  const auto format = chosen_format(session);
+  const auto format = record_format(session);
   if (!format) return std::unexpected(format.error());
-  if (flags.boolean("show-secrets") && *format != database::Format::kYaml) return fail(kBadArgs, "--show-secrets is only for `--write-out=yaml`");
-  database::Output output([&session](base::BytesView bytes) { return static_cast<bool>(session.io.out.write(bytes.data(), static_cast<std::streamsize>(bytes.size())).flush()); });
+  database::Output output(sink_of(session));
   database::Printer printer(output, *format, flags.boolean("full"));
   if (flags.changed("data-dir")) return show_from_file(session, printer, key);
 
@@ -104,7 +95,8 @@ Command history_command() {
           .arguments = "<key>",
           .details = "Shows all changes of a key that the cluster still has: when it was created, modified and deleted, and its values.\n\n"
                      "A compaction removes what is older, but for the last state of each key that existed then. With -w yaml, objects of\n"
-                     "Kubernetes are decoded, and each change shows the fields that differ from before; the contents of Secrets are starred.\n\n"
+                     "Kubernetes are decoded, and each change shows the fields that differ from before. The contents of Secrets are starred,\n"
+                     "except in JSON, which has the values as they are.\n\n"
                      "The changes come from a watch that begins at the oldest revision. The server reads them once from its database.",
           .examples = "$ etcdppctl history foo\n"
                       "$ etcdppctl history /registry/deployments/shop/web -w yaml\n"
@@ -112,7 +104,7 @@ Command history_command() {
                       "$ etcdppctl history foo --data-dir default.etcd    # without a running member, as `mvccdump history` does",
           .flags = {{"prefix", 0, kBool, "false", "show all keys that begin with the key"},
                     {"full", 0, kBool, "false", "show long values in full (JSON and YAML always do)"},
-                    {"show-secrets", 0, kBool, "false", "show the contents of Kubernetes' Secrets (with -w yaml)"},
+                    {"show-secrets", 0, kBool, "false", "show the contents of Kubernetes' Secrets"},
                     {"data-dir", 0, kText, "", "read this data directory, database or snapshot instead of asking a member"}},
           .run = run_history,
           .children = {},

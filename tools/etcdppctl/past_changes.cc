@@ -64,13 +64,18 @@ base::Result<> read_past_changes(client::Client& client, const std::string& key,
   if (compacted > 0) {
     range.set_revision(compacted);
     ETCDPP_ASSIGN(const bool more, read_states(client, range, visit));
-    if (!more || compacted >= last) return {};
+    if (!more) return {};
   }
+  return read_changes_between(client, key, range_end, compacted, last, visit);
+}
 
+base::Result<> read_changes_between(client::Client& client, const std::string& key, const std::string& range_end, std::int64_t after, std::int64_t last,
+                                    const std::function<bool(const PastChange&)>& visit) {
+  if (after >= last) return {};
   pb::WatchCreateRequest wanted;
   wanted.set_key(key);
   wanted.set_range_end(range_end);
-  wanted.set_start_revision(compacted + 1);
+  wanted.set_start_revision(after + 1);
   wanted.set_prev_kv(true);
   wanted.set_fragment(true);
   client::WatchStream stream(client);

@@ -29,6 +29,10 @@ struct PastChange {
 base::Result<> read_past_changes(client::Client& client, const std::string& key, const std::string& range_end, client::CallOptions how,
                                  const std::function<bool(const PastChange&)>& visit);
 
+/// Visits only the changes of the revisions from `after` + 1 to `last`, in their order.
+base::Result<> read_changes_between(client::Client& client, const std::string& key, const std::string& range_end, std::int64_t after, std::int64_t last,
+                                    const std::function<bool(const PastChange&)>& visit);
+
 /// The revision of the last compaction, or 0 if there was none. Older revisions cannot be read.
 base::Result<std::int64_t> compacted_revision(client::Client& client, client::CallOptions how);
 

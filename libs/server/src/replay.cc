@@ -39,7 +39,7 @@ class Replay::State {
 
   base::Result<> open() {
     const AppliedStateOptions state{.config = config_, .env = options_.env, .clock = options_.clock, .logger = base::null_logger(), .cluster_id = kReplayId, .member_id = kReplayId,
-                                    .views = views_, .lessor = lessor_};
+                                    .views = views_, .lessor = lessor_, .observer = options_.observer};
     if (!options_.database.empty()) {
       ETCDPP_ASSIGN(const auto import, exchange::Import::open(options_.env, options_.database));
       ETCDPP_ASSIGN(const auto fresh, backend::FreshDatabase::create(database_options(state)));

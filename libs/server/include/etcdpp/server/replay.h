@@ -7,6 +7,7 @@
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/result.h>
+#include <etcdpp/mvcc/commit_observer.h>
 #include <etcdpp/raft/types.h>
 
 namespace etcdpp::server {
@@ -29,6 +30,8 @@ class Replay {
     std::string directory;
     /// The bbolt database or snapshot with which to begin. If it is empty, the first entry must be entry 1.
     std::string database;
+    /// Is told about every change of a key that an entry makes. It may be null, and must outlive the replay.
+    mvcc::CommitObserver* observer = nullptr;
   };
   static base::Result<std::unique_ptr<Replay>> open(const Options& options);
   ~Replay();

@@ -1,0 +1,180 @@
+#!/usr/bin/env python3
+"""`etcdppctl undelete` at a running member: odd keys, many keys, low limits, leases, and each kind of source.
+
+usage: undelete.py <etcdppctl> <etcdppd>          (the server may also be etcd, which has no archive)
+"""
+
+import base64
+import json
+import os
+import random
+import shutil
+import sys
+import tempfile
+
+from kubernetes_values import deployment, namespace
+from member import ENV, Member, check, check_equal, end
+
+CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
+WORK = tempfile.mkdtemp(prefix="etcdpp-undelete-")
+HAS_ARCHIVE = os.path.basename(SERVER) != "etcd"
+
+
+def encoded(data):
+    return base64.b64encode(data).decode()
+
+
+class Store(Member):
+    def __init__(self, name, flags=()):
+        super().__init__(CTL, SERVER, f"{WORK}/{name}", flags, env=ENV | {"TMPDIR": f"{WORK}/tmp"})
+        self.must_be_ready()
+
+    def fill(self, values, at_once=100):
+        puts = [{"request_put": {"key": encoded(key), "value": encoded(value)}} for key, value in values.items()]
+        for at in range(0, len(puts), at_once):
+            answer = self.call("/v3/kv/txn", {"success": puts[at : at + at_once]})
+            assert answer.get("succeeded"), answer
+
+    def values(self, prefix):
+        answer = self.call("/v3/kv/range", {"key": encoded(prefix), "range_end": encoded(prefix[:-1] + b"0")})
+        return {base64.b64decode(kv["key"]): base64.b64decode(kv.get("value", "")) for kv in answer.get("kvs", [])}
+
+    def revision(self):
+        return int(self.call("/v3/maintenance/status", {})["header"]["revision"])
+
+    def compact(self):
+        self.call("/v3/kv/compaction", {"revision": self.revision(), "physical": True})
+
+    def undelete(self, *words, code=0, says=""):
+        got, text = self.ctl("undelete", *words)
+        check(f"undelete {' '.join(words)} ends with {code} and says {says!r}", got == code and says in text, text)
+        return text
+
+
+def odd_keys(store):
+    values = {b"/odd/rye bread": b"", "/odd/käse".encode(): b"\0\xff\n", b"/odd/\0\x1b[2J\xff": b"secret"}
+    store.fill(values)
+    store.compact()
+    store.ctl("del", "--prefix", "/odd/")
+    before = store.revision()
+    store.undelete("--prefix", "/odd/", "--dry-run", says="Would bring back 3 keys")
+    check_equal("a dry run writes nothing", store.revision(), before)
+    text = store.undelete("--prefix", "/odd/", says="Brought back 3 keys")
+    check_equal("odd keys and values are back", store.values(b"/odd/"), values)
+    check("no value and no control character is printed", "secret" not in text and "\x1b" not in text, text)
+    store.undelete("--prefix", "/odd/", says="Brought back 0 keys")
+
+
+def living_keys(store):
+    store.fill({b"/living/a": b"old", b"/living/b": b"old"})
+    store.ctl("del", "--prefix", "/living/")
+    store.fill({b"/living/a": b"new"})
+    text = store.undelete("--prefix", "/living/", "-w", "json")
+    results = {
+        it["key"]: it["result"] for it in map(json.loads, filter(lambda line: line[0] == "{", text.splitlines()))
+    }
+    check_equal("JSON has the results", results, {"/living/a": "exists", "/living/b": "restored"})
+    check_equal("a living key stays", store.values(b"/living/"), {b"/living/a": b"new", b"/living/b": b"old"})
+    store.undelete("/living/a", "--overwrite", says="overwritten")
+    check_equal("unless it is overwritten", store.values(b"/living/")[b"/living/a"], b"old")
+
+
+def leases(store):
+    for lease, key in ((0xA1, "/leased/kept"), (0xA2, "/leased/revoked")):
+        store.call("/v3/lease/grant", {"ID": lease, "TTL": 3600})
+        store.ctl("put", key, "v", "--lease", f"{lease:x}")
+    store.ctl("del", "/leased/kept")
+    store.ctl("lease", "revoke", "a2")
+    store.undelete("--prefix", "/leased/", "--skip-lost-leases", says="Brought back 1 key")
+    store.undelete("--prefix", "/leased/", says="its lease a2 is gone")
+    found = [kv.get("lease") for kv in json.loads(store.ctl("get", "--prefix", "/leased/", "-w", "json")[1])["kvs"]]
+    check_equal("a key keeps a lease that lives", found, [0xA1, None])
+
+
+def many_keys(store):
+    values = {b"/many/%d" % i: b"%d" % i for i in range(1000)}
+    large = {b"/many/large/%d" % i: random.randbytes(1_200_000) for i in range(3)}
+    store.fill(values)
+    store.fill(large, at_once=1)
+    store.ctl("del", "--prefix", "/many/")
+    store.undelete("--prefix", "/many/", says="Brought back 1003 keys")
+    check("many keys and large values are back", store.values(b"/many/") == values | large)
+
+
+def storage_prefix(store):
+    values = {b"/cluster-a/namespaces/shop": namespace(), b"/cluster-a/deployments/shop/web": deployment(1)}
+    store.fill(values)
+    store.fill({b"/cluster-a/namespaces/shop": namespace(terminating=True)})
+    store.ctl("del", "--prefix", "/cluster-a/")
+    store.undelete("--namespace", "shop", code=1, says="--storage-prefix")
+    store.undelete("--namespace", "shop", "--storage-prefix", "/cluster-a")
+    check_equal("a namespace below another prefix is back", store.values(b"/cluster-a/"), values)
+
+
+def refusals(store):
+    for words in ([], ["a", "b"], [""], ["a", "-n", "b"], ["-n", "a/b"], ["a", "--rev=0"], ["a", "--rev=2", "--all"]):
+        store.undelete(*words, code=128)
+    store.undelete("/never", code=1, says="no deletion")
+    store.undelete("/never", "--rev=1000000", code=1, says="after the newest")
+    store.undelete("/never", "--from", f"{WORK}/absent", code=1, says="does not exist")
+    store.undelete("/never", "--from", f"{WORK}/tmp", code=1, says="is no archive")
+    store.undelete("/never", "--from", __file__, code=1, says="neither a database")
+
+
+def low_limits(store):
+    values = {b"/low/%d" % i: random.randbytes(random.choice([10, 3000])) for i in range(40)}
+    store.fill(values, at_once=1)
+    size = next(n for n in range(7800, 0, -50) if store.ctl("put", "/limit/" + "k" * 200, stdin=b"v" * n)[0] == 0)
+    store.ctl("del", "--prefix", "/l")
+    store.undelete("--prefix", "/low/")
+    check("the keys are back, although the server has low limits", store.values(b"/low/") == values)
+    store.undelete("--prefix", "/limit/", code=1, says="too large")
+    store.undelete("--prefix", "/limit/", "--overwrite")
+    check_equal("a value that only fits a put is back", list(store.values(b"/limit/").values()), [b"v" * size])
+
+
+def files(store):
+    old, new = {b"/file/a": b"old", b"/file/b": b"old"}, {b"/file/a": b"new", b"/file/b": b"old", b"/file/c": b"new"}
+    store.fill(old)
+    old_revision = store.revision()
+    store.ctl("snapshot", "save", f"{WORK}/old.db")
+    store.fill(new)
+    store.ctl("del", "--prefix", "/file/")
+    store.fill({b"/later": b""})
+    store.compact()
+    store.undelete("--prefix", "/file/", code=1, says="--from")
+    store.end()
+    cases = [([f"{WORK}/old.db"], old), ([store.directory], new), ([store.directory, f"--rev={old_revision}"], old)]
+    cases += [([f"{WORK}/old.db", "--from", f"{store.directory}/member/wal"], new)]
+    if HAS_ARCHIVE:
+        cases += [([f"{WORK}/archive", "--from", store.directory], new)]
+    other = Store("other")
+    try:
+        for words, expected in cases:
+            other.undelete("--prefix", "/file/", "--from", *words)
+            check_equal(f"the keys are back from {words}", other.values(b"/file/"), expected)
+            other.ctl("del", "--prefix", "/file/")
+    finally:
+        other.end()
+    check_equal("no working copy stays", os.listdir(f"{WORK}/tmp"), [])
+
+
+def main():
+    os.mkdir(f"{WORK}/tmp")
+    groups = [
+        ({}, [odd_keys, living_keys, leases, many_keys, storage_prefix, refusals]),
+        ({"--max-txn-ops": 5, "--max-request-bytes": 8000}, [low_limits]),
+        ({"--wal-archive": f"{WORK}/archive"} if HAS_ARCHIVE else {}, [files]),
+    ]
+    for flags, tests in groups:
+        store = Store(tests[0].__name__, flags)
+        try:
+            for test in tests:
+                test(store)
+        finally:
+            store.end()
+    shutil.rmtree(WORK, ignore_errors=True)
+    end()
+
+
+main()

@@ -1,0 +1,32 @@
+"""Finds the programs of Kubernetes, or installs them."""
+
+import shutil
+import subprocess
+import sys
+
+NAMES = ("kube-apiserver", "kube-controller-manager", "kubeadm", "kubectl")
+PACKAGES = ("kubernetes-server=1.34", "kubernetes-client=1.34")
+
+
+def skip(reason):
+    print(f"SKIPPED: {reason}")
+    sys.exit(77)
+
+
+def found_in(folder):
+    """{name: path} if all programs are in the folder, or in PATH if the folder is None."""
+    paths = {name: shutil.which(name, path=folder and folder.resolve()) for name in NAMES}
+    return paths if all(paths.values()) else None
+
+
+def kubernetes_programs(named_folder, own_folder):
+    if named_folder:
+        return found_in(named_folder) or sys.exit(f"{named_folder} must have {', '.join(NAMES)}")
+    if paths := found_in(None) or found_in(own_folder / "bin"):
+        return paths
+    if not shutil.which("micromamba"):
+        skip(f"PATH lacks one of {', '.join(NAMES)}, and also micromamba, which would install them")
+    command = ["micromamba", "create", "--yes", "--prefix", own_folder, "--channel", "conda-forge", *PACKAGES]
+    if subprocess.run(command, check=False).returncode != 0:
+        skip(f"micromamba could not install {' and '.join(PACKAGES)}")
+    return found_in(own_folder / "bin") or sys.exit(f"the packages lack one of {', '.join(NAMES)}")

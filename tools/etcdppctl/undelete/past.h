@@ -1,0 +1,87 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include <etcdpp/base/bytes.h>
+#include <etcdpp/mvcc/key_value.h>
+
+#include "undelete/objects.h"
+#include "undelete/wish.h"
+
+namespace etcdpp::ctl::undelete {
+
+/// A value that a key once had.
+struct Version {
+  base::Bytes value;
+  std::int64_t revision = 0;
+  std::int64_t lease = 0;
+  Object object;
+};
+
+/// A key from its creation to its deletion.
+struct Life {
+  std::int64_t created = 0;
+  /// The last value from before the deletion began. It is null if the source does not have that value any more.
+  std::shared_ptr<const Version> version{};
+  /// Kubernetes has marked the object for deletion.
+  bool terminating = false;
+  /// The revision of the deletion, or else that of the mark, or else 0.
+  std::int64_t ended = 0;
+};
+using Lives = std::map<base::Bytes, Life, std::less<>>;
+
+/// The keys as they were at a revision.
+struct Moment {
+  std::int64_t revision = 0;
+  Lives lives;
+  /// The namespace is encrypted, so nothing shows for certain that its deletion began after this revision.
+  bool guessed = false;
+};
+
+/// Follows the changes of the keys that concern a wish, up to the revision of the wish. This class is pure.
+///
+/// Changes come in the order of their revisions. Only the value that a key had at the last compaction may come later,
+/// just before the next change of this key.
+/// Memory: at most four values of each key, and usually one.
+class Past {
+ public:
+  /// `wish` must outlive this object.
+  explicit Past(const Wish& wish) : wish_(wish) {}
+
+  void put(const mvcc::KeyValue& kv);
+  void erase(base::BytesView key, std::int64_t revision);
+
+  const Wish& wish() const { return wish_; }
+  /// The keys that exist after the last change.
+  const Lives& living() const { return living_; }
+  /// For each key that was deleted, the last life that has ended.
+  const Lives& deleted() const { return deleted_; }
+  /// The *last deletion* consists of the lives that have ended after this revision. They have ended one after another,
+  /// and none of the keys that the wish names was created in between.
+  std::int64_t before_last_deletion() const { return before_last_deletion_; }
+  /// The moment before the wished namespace was deleted for the last time.
+  const std::optional<Moment>& before_namespace_deletion() const { return before_namespace_deletion_; }
+
+ private:
+  void note_creation(std::int64_t revision);
+  void note_end(std::int64_t revision);
+  void note_namespace_deletion(const Life& life, std::int64_t revision);
+
+  const Wish& wish_;
+  Lives living_;
+  Lives deleted_;
+  std::int64_t last_creation_ = 0;
+  std::int64_t earlier_creation_ = 0;
+  std::int64_t last_end_ = 0;
+  std::int64_t before_last_deletion_ = 0;
+  std::optional<Moment> before_namespace_deletion_;
+  /// The moment before the first change of an encrypted namespace after which nothing was created in it.
+  std::optional<Moment> guess_;
+};
+
+}  // namespace etcdpp::ctl::undelete

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include <etcdpp/base/clock.h>
+#include <etcdpp/base/env.h>
+#include <etcdpp/base/progress_bar.h>
+#include <etcdpp/base/result.h>
+#include <etcdpp/client/client.h>
+
+#include "undelete/choice.h"
+#include "undelete/past.h"
+#include "undelete/wish.h"
+
+namespace etcdpp::ctl::undelete {
+
+/// What a source says about itself when it has been read.
+struct Reading {
+  Span span;
+  /// Why the source may be incomplete or wrong, in whole sentences.
+  std::vector<std::string> doubts{};
+};
+
+/// Tells a Past the changes that it knows. It shows its progress, and only reads. Threads: one.
+using Source = std::function<base::Result<Reading>(Past& past)>;
+
+/// The history that the cluster still has. It leaves out the keys that have not changed since the last compaction.
+Source cluster_source(client::Client& client, client::CallOptions how, base::ProgressBar& progress);
+
+/// What the sources for files work with. Everything must outlive them.
+struct Workplace {
+  base::Env& env;
+  const base::Clock& clock;
+  /// An empty directory, which the caller removes.
+  std::string scratch;
+  base::ProgressBar& progress;
+};
+
+/// The sources in snapshots, databases, data directories, log directories and archives of etcd or etcdpp. There is at
+/// least one. The first is the quickest to read; later ones reach further back, or are damaged.
+///
+/// The entries of a log are applied to a copy of the database before them, so compactions hide nothing. A damaged
+/// database is salvaged. Errors: those of recovery::read_history().
+base::Result<std::vector<Source>> file_sources(const std::vector<std::string>& paths, const Wish& wish,
+                                               const Workplace& place);
+
+}  // namespace etcdpp::ctl::undelete
