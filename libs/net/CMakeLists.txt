@@ -44,8 +44,27 @@ etcdpp_add_library(net
     src/service_records.cc
     src/status.cc
     src/knock.cc
+    src/tls/address_check.cc
+    src/tls/certificate.cc
+    src/tls/credential_files.cc
+    src/tls/credentials.cc
+    src/tls/diagnosis.cc
+    src/tls/handshake.cc
+    src/tls/handshake_pool.cc
+    src/tls/host_names.cc
+    src/tls/incoming_handshakes.cc
+    src/tls/outgoing_handshake.cc
+    src/tls/reverse_lookup.cc
+    src/tls/self_signed.cc
+    src/tls/system_roots.cc
+    src/tls/tls.cc
+    src/tls/tls_context.cc
+    src/tls/tls_failure.cc
+    src/tls/tls_files.cc
+    src/tls/tls_stream.cc
+    src/tls/verifier.cc
   DEPS etcdpp::base
-  PRIVATE_DEPS PkgConfig::nghttp2 ZLIB::ZLIB resolv)
+  PRIVATE_DEPS PkgConfig::nghttp2 OpenSSL::SSL OpenSSL::Crypto ZLIB::ZLIB resolv)
 if(ETCDPP_HAVE_NGHTTP2_RESET_RATE_DECLARED)
   target_compile_definitions(etcdpp_net PRIVATE ETCDPP_NGHTTP2_RESET_RATE=1)
 endif()

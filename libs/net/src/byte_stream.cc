@@ -50,17 +50,6 @@ class PlainStream final : public ByteStream {
 
 }  // namespace
 
-IoResult ByteStream::write_pieces(std::span<const iovec> pieces) {
-  std::size_t sent = 0;
-  for (const iovec& piece : pieces) {
-    const IoResult put = write(static_cast<const char*>(piece.iov_base), piece.iov_len);
-    if (put.state != IoState::kOk) return sent > 0 ? IoResult{IoState::kOk, sent} : put;
-    sent += put.bytes;
-    if (put.bytes < piece.iov_len) break;
-  }
-  return {IoState::kOk, sent};
-}
-
 void set_tcp_options(int fd, base::Duration patience) {
   const auto set = [fd](int level, int option, int value) { ::setsockopt(fd, level, option, &value, sizeof value); };
   set(IPPROTO_TCP, TCP_NODELAY, 1);

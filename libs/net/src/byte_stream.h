@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <memory>
 #include <span>
+#include <string>
 
 #include <etcdpp/base/clock.h>
 
@@ -24,12 +25,20 @@ class ByteStream {
   virtual int fd() const = 0;
   /// kClosed means the end of the stream or a broken connection.
   virtual IoResult read(char* out, std::size_t room) = 0;
+  /// Whether the next read has a result, although epoll may report nothing.
+  virtual bool has_unread() const { return false; }
   /// After kWouldBlock, the next call begins with the same bytes, but may have more or fewer of them.
   virtual IoResult write(const char* bytes, std::size_t size) = 0;
-  /// The same for several pieces. A stream with TLS encrypts them one by one.
-  virtual IoResult write_pieces(std::span<const iovec> pieces);
+  /// The same for several pieces.
+  virtual IoResult write_pieces(std::span<const iovec> pieces) = 0;
+  /// The number of bytes that a write has taken, but the socket has not. Call flush() when the socket is writable again.
+  virtual std::size_t unsent() const { return 0; }
+  /// The result is kOk if nothing is left. It has the number of bytes that have left, also with kWouldBlock.
+  virtual IoResult flush() { return {IoState::kOk}; }
   /// Tells the peer that no more data follows. Reading is still possible.
   virtual void shutdown_write() = 0;
+  /// Why TLS has ended the stream, or empty.
+  virtual std::string failure() const { return {}; }
 };
 
 /// Makes a TCP socket send small messages at once, and notice after 30 s of silence that the peer has gone. If the peer does not

@@ -24,10 +24,11 @@ ClientPool::~ClientPool() {
   while (!idle_.empty()) idle_.begin()->second.back()->close();
 }
 
-ClientConnection* ClientPool::take(const std::string& address) {
+ClientConnection* ClientPool::take(const std::string& address, base::Instant used_since) {
   const auto place = idle_.find(address);
   if (place == idle_.end()) return nullptr;
   ClientConnection* const newest = place->second.back();
+  if (newest->last_read() < used_since) return nullptr;
   forget(*newest);
   return newest;
 }
@@ -64,8 +65,9 @@ void ClientFlushes::forget(ClientConnection& connection) {
   std::replace(flushing_.begin(), flushing_.end(), &connection, static_cast<ClientConnection*>(nullptr));
 }
 
-ClientConnection::ClientConnection(IoThread& io, ClientPool& pool, std::string address, std::unique_ptr<ByteStream> stream)
-    : io_(io), thread_(io.local<ThreadState>()), flushes_(io.local<ClientFlushes>()), pool_(pool), address_(std::move(address)), stream_(std::move(stream)) {
+ClientConnection::ClientConnection(IoThread& io, ClientPool& pool, std::string address, std::unique_ptr<ByteStream> stream, base::Duration idle_time)
+    : io_(io), thread_(io.local<ThreadState>()), flushes_(io.local<ClientFlushes>()), pool_(pool), address_(std::move(address)), stream_(std::move(stream)),
+      idle_time_(idle_time) {
   update_interest();
 }
 
@@ -112,6 +114,7 @@ void ClientConnection::mark_dirty() {
 
 void ClientConnection::update_interest() {
   if (closed_) return;
+  if (!paused_ && stream_->has_unread()) mark_dirty();
   const std::uint32_t wanted = (paused_ ? 0u : std::uint32_t{EPOLLIN}) | (socket_full_ ? std::uint32_t{EPOLLOUT} : 0u);
   if (!watched_ && !paused_) {
     io_.add_fd(stream_->fd(), wanted, *this);
@@ -181,6 +184,7 @@ void ClientConnection::take(std::string_view bytes) {
 
 void ClientConnection::on_eof() {
   if (handler_ == nullptr) return close();
+  if (const std::string why = stream_->failure(); !why.empty()) return fail(std::string(HttpClient::kTlsFailed) + why);
   if (response_begun_ && parser_->finish() == Http1ResponseParser::Outcome::kEnd) return end_response(false);
   met_close_ = !response_begun_ && requests_ > 1;
   fail(response_begun_ ? "response: " + std::string(parser_->why()) : "the server closed the connection without an answer");
@@ -188,8 +192,8 @@ void ClientConnection::on_eof() {
 
 void ClientConnection::end_response(bool reusable) {
   HttpClientHandler* const handler = std::exchange(handler_, nullptr);
-  if (reusable && complete_ && out_.empty() && !write_failed_) {
-    io_.arm(*this, io_.now() + HttpClient::kIdleTime);
+  if (reusable && complete_ && pending_bytes() == 0 && !write_failed_) {
+    io_.arm(*this, io_.now() + idle_time_);
     pool_.keep(*this);
   } else {
     close();
@@ -223,46 +227,49 @@ bool ClientConnection::flush() {
     take({});
     if (closed_) return true;
   }
-  const std::size_t before = out_.size();
-  if (before > 0 && !socket_full_) write_some();
-  const bool progress = out_.size() < before;
+  if (!paused_ && stream_->has_unread()) {
+    called = true;
+    read_some();
+    if (closed_) return true;
+  }
+  const bool progress = !socket_full_ && write_some();
   if (progress) write_since_ = io_.now();
-  if (progress && out_.empty() && complete_) read_since_ = io_.now();
+  if (progress && pending_bytes() == 0 && complete_) read_since_ = io_.now();
   update_interest();
   if (handler_ != nullptr) watch_time();
-  if (!progress || complete_ || out_.size() > HttpClient::kLowWater || handler_ == nullptr) return called;
+  if (!progress || complete_ || pending_bytes() > HttpClient::kLowWater || handler_ == nullptr) return called;
   handler_->on_writable();
   return true;
 }
 
-void ClientConnection::write_some() {
-  for (std::size_t written = 0; !out_.empty();) {
-    if (written >= kWrittenPerTurn) return mark_dirty();
+bool ClientConnection::write_some() {
+  IoResult put = stream_->flush();
+  std::size_t written = put.bytes;
+  while (put.state == IoState::kOk && !out_.empty() && written < kWrittenPerTurn) {
     std::array<iovec, kPiecesPerWrite> pieces;
     const std::size_t n = out_.gather(pieces, kWrittenPerTurn - written);
-    const IoResult put = stream_->write_pieces({pieces.data(), n});
-    if (put.state == IoState::kWouldBlock) {
-      socket_full_ = true;
-      return;
-    }
-    if (put.state == IoState::kClosed) {
-      // The server may have answered before it closed the connection.
-      write_failed_ = true;
-      out_.clear();
-      return;
-    }
-    out_.take(put.bytes);
+    put = stream_->write_pieces({pieces.data(), n});
+    if (put.state == IoState::kOk) out_.take(put.bytes);
     written += put.bytes;
   }
+  if (put.state == IoState::kClosed) {
+    // The server may have answered before it closed the connection.
+    write_failed_ = true;
+    out_.clear();
+    return true;
+  }
+  socket_full_ = put.state == IoState::kWouldBlock || stream_->unsent() > 0;
+  if (!socket_full_ && !out_.empty()) mark_dirty();
+  return written > 0;
 }
 
 std::optional<base::Instant> ClientConnection::read_due() const {
-  if (!complete_ || !out_.empty() || paused_ || timeouts_.read == base::Duration::zero()) return std::nullopt;
+  if (!complete_ || pending_bytes() > 0 || paused_ || timeouts_.read == base::Duration::zero()) return std::nullopt;
   return read_since_ + timeouts_.read;
 }
 
 std::optional<base::Instant> ClientConnection::write_due() const {
-  if (out_.empty() || timeouts_.write == base::Duration::zero()) return std::nullopt;
+  if (pending_bytes() == 0 || timeouts_.write == base::Duration::zero()) return std::nullopt;
   return write_since_ + timeouts_.write;
 }
 

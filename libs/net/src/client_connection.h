@@ -29,8 +29,8 @@ class ClientPool {
   ClientPool& operator=(const ClientPool&) = delete;
   ~ClientPool();
 
-  /// Returns null if there is none.
-  ClientConnection* take(const std::string& address);
+  /// Returns null if none has been used since that time.
+  ClientConnection* take(const std::string& address, base::Instant used_since);
   /// Closes the oldest one if there are too many.
   void keep(ClientConnection& connection);
   void forget(ClientConnection& connection);
@@ -61,10 +61,11 @@ class ClientFlushes {
 /// the response is malformed, or a time has run out.
 class ClientConnection final : public FdHandler, private Timer {
  public:
-  ClientConnection(IoThread& io, ClientPool& pool, std::string address, std::unique_ptr<ByteStream> stream);
+  ClientConnection(IoThread& io, ClientPool& pool, std::string address, std::unique_ptr<ByteStream> stream, base::Duration idle_time);
   ~ClientConnection() override;
 
   const std::string& address() const { return address_; }
+  base::Instant last_read() const { return read_since_; }
 
   /// Sends a request. If it is not `complete`, write() and end() follow. The handler is called later. Its last call is on_end() or
   /// on_failed(); before that, this connection is in the pool again, or closed.
@@ -76,7 +77,7 @@ class ClientConnection final : public FdHandler, private Timer {
     out_grows();
   }
   void end();
-  std::size_t pending_bytes() const { return out_.size(); }
+  std::size_t pending_bytes() const { return out_.size() + stream_->unsent(); }
   void pause_reading(bool paused);
   /// Whether the server has closed this connection instead of answering, after it had carried another request.
   bool met_close() const { return met_close_; }
@@ -98,7 +99,8 @@ class ClientConnection final : public FdHandler, private Timer {
   void on_eof();
   void end_response(bool reusable);
   void fail(const std::string& why);
-  void write_some();
+  /// Returns whether anything has left.
+  bool write_some();
 
   /// When the server must have sent or accepted something.
   std::optional<base::Instant> read_due() const;
@@ -111,6 +113,7 @@ class ClientConnection final : public FdHandler, private Timer {
   ClientPool& pool_;
   const std::string address_;
   const std::unique_ptr<ByteStream> stream_;
+  const base::Duration idle_time_;
 
   HttpClientHandler* handler_ = nullptr;  // null between two requests
   std::optional<Http1ResponseParser> parser_;

@@ -32,13 +32,15 @@ constexpr std::size_t kLingerBytes = 4 << 20;
 
 }  // namespace
 
-Connection::Connection(std::shared_ptr<ListenerCore> core, ThreadState& thread, std::unique_ptr<ByteStream> stream, std::string peer)
-    : core_(std::move(core)), thread_(thread), stream_(std::move(stream)), peer_(std::move(peer)), opened_at_(thread.io().now()) {
+Connection::Connection(std::shared_ptr<ListenerCore> core, ThreadState& thread, std::unique_ptr<ByteStream> stream, std::string peer,
+                       std::shared_ptr<const TlsPeer> tls_peer)
+    : core_(std::move(core)), thread_(thread), stream_(std::move(stream)), peer_(std::move(peer)), tls_peer_(std::move(tls_peer)),
+      unsent_records_(thread.unread_answers(core_->limits), 0, 0), opened_at_(thread.io().now()) {
   interest_ = EPOLLIN;
   thread_.io().add_fd(stream_->fd(), interest_, *this);
   thread_.adopt(*this);
   check_at(opened_at_ + core_->limits.preface_timeout);
-  if (thread_.io().reading_paused()) update_interest();
+  update_interest();
 }
 
 Connection::~Connection() { ETCDPP_ASSERT(phase_ == Phase::kClosed, "an open connection was destroyed"); }
@@ -64,7 +66,9 @@ void Connection::update_interest() {
       wanted |= EPOLLIN;
     }
   }
-  if (phase_ == Phase::kOpen && !unsent_.empty()) wanted |= EPOLLOUT;
+  if (wanted != 0 && stream_->has_unread() && !std::exchange(reads_soon_, true)) thread_.read_soon(*this);
+  unsent_records_.set(stream_->unsent());
+  if (phase_ == Phase::kOpen && unsent() > 0) wanted |= EPOLLOUT;
   if (wanted == interest_) return;
   interest_ = wanted;
   thread_.io().change_fd(stream_->fd(), interest_, *this);
@@ -73,7 +77,7 @@ void Connection::update_interest() {
 void Connection::on_ready(std::uint32_t events) {
   if (phase_ == Phase::kClosed) return;
   if (events & EPOLLOUT) {
-    if (!unsent_.empty() && !write_out({})) return;
+    if (unsent() > 0 && !write_out({})) return update_interest();
     mark_dirty();
   }
   if (events & EPOLLIN) {
@@ -82,6 +86,11 @@ void Connection::on_ready(std::uint32_t events) {
     close(CancelReason::kDisconnected);
   }
   update_interest();
+}
+
+void Connection::read_unread() {
+  reads_soon_ = false;
+  if ((interest_ & EPOLLIN) != 0 && stream_->has_unread()) on_ready(EPOLLIN);
 }
 
 void Connection::read_some() {
@@ -147,41 +156,41 @@ bool Connection::choose_session(std::string_view bytes) {
 }
 
 bool Connection::write_out(std::string_view bytes) {
-  const bool from_unsent = !unsent_.empty();
+  const bool from_unsent = unsent() > 0;
   if (from_unsent) bytes = std::string_view(unsent_).substr(unsent_offset_);
-  std::size_t sent = 0;
-  while (sent < bytes.size()) {
-    const IoResult put = stream_->write(bytes.data() + sent, bytes.size() - sent);
-    if (put.state == IoState::kClosed) {
-      close(CancelReason::kDisconnected);
-      return false;
-    }
-    if (put.state == IoState::kWouldBlock) break;
+  IoResult put = stream_->flush();
+  std::size_t sent = 0, taken = put.bytes;  // by the stream, and by the socket
+  while (put.state == IoState::kOk && sent < bytes.size() && stream_->unsent() == 0) {
+    put = stream_->write(bytes.data() + sent, bytes.size() - sent);
     sent += put.bytes;
+    taken += put.bytes - std::min(put.bytes, stream_->unsent());
+  }
+  if (put.state == IoState::kClosed) {
+    close(CancelReason::kDisconnected);
+    return false;
   }
   core_->sent_bytes.fetch_add(sent, std::memory_order_relaxed);
-  progress_ += sent;
-  progress_in_look_ += sent;
-  socket_is_slow_ = sent < bytes.size();
+  progress_ += taken;
+  progress_in_look_ += taken;
   if (sent == bytes.size()) {
-    if (from_unsent) {
-      std::string().swap(unsent_);
-      unsent_offset_ = 0;
-    }
-    return true;
-  }
-  if (from_unsent) {
+    if (from_unsent) std::string().swap(unsent_);
+    unsent_offset_ = 0;
+  } else if (from_unsent) {
     unsent_offset_ += sent;
   } else {
     unsent_.assign(bytes.substr(sent));
     unsent_offset_ = 0;
   }
-  if (progress_ >= kLeastTaken || !from_unsent) {
-    progress_ = 0;
-    write_progress_at_ = now();
-    check_at(write_progress_at_ + core_->limits.write_timeout);
-  }
-  return false;
+  socket_is_slow_ = unsent() > 0;
+  if (socket_is_slow_ && (progress_ >= kLeastTaken || !from_unsent)) await_socket();
+  return !socket_is_slow_;
+}
+
+void Connection::await_socket() {
+  socket_is_slow_ = true;
+  progress_ = 0;
+  write_progress_at_ = now();
+  check_at(write_progress_at_ + core_->limits.write_timeout);
 }
 
 std::size_t Connection::write_pieces(std::size_t most) {
@@ -200,7 +209,7 @@ std::size_t Connection::write_pieces(std::size_t most) {
 void Connection::flush() {
   dirty_ = false;
   if (phase_ != Phase::kOpen || !session_) return;
-  if (!unsent_.empty() && !write_out({})) return update_interest();
+  if (unsent() > 0 && !write_out({})) return update_interest();
   OutBuffer& out = thread_.out_buffer(core_->limits);
   const std::size_t share = thread_.bytes_for_each();
   bool more = true;
@@ -208,7 +217,10 @@ void Connection::flush() {
     out.clear();
     if (const std::size_t without_copy = write_pieces(share - sent); without_copy > 0) {
       sent += without_copy;
-      continue;
+      if (unsent() == 0) continue;
+      await_socket();
+      session_->after_fill();
+      return update_interest();
     }
     if (socket_is_slow_) out.set_soft_limit(kSlowSocketShare);
     session_->fill(out);
@@ -230,8 +242,8 @@ void Connection::flush() {
 
 void Connection::give_up_if_unread() {
   const bool reads = std::exchange(progress_in_look_, 0) >= kLeastTaken;
-  if (phase_ != Phase::kOpen || !session_ || reads || session_->unread_bytes() + unsent_.size() < kLeastTaken) return;
-  if (!unsent_.empty()) return close(CancelReason::kDisconnected);
+  if (phase_ != Phase::kOpen || !session_ || reads || session_->unread_bytes() + unsent() < kLeastTaken) return;
+  if (unsent() > 0) return close(CancelReason::kDisconnected);
   session_->give_up();
   mark_dirty();
 }
@@ -255,7 +267,7 @@ void Connection::drain() {
 
 void Connection::shut_down() {
   if (phase_ == Phase::kClosed) return;
-  if (phase_ == Phase::kLingering || !session_ || !unsent_.empty()) return close(CancelReason::kShutdown);
+  if (phase_ == Phase::kLingering || !session_ || unsent() > 0) return close(CancelReason::kShutdown);
   session_->abort(CancelReason::kShutdown);
   mark_dirty();
 }
@@ -264,7 +276,7 @@ void Connection::on_timer() {
   const base::Instant at = now();
   if (phase_ == Phase::kLingering) return close(CancelReason::kDisconnected);
   if (!session_) return close(CancelReason::kDisconnected);
-  if (!unsent_.empty()) {
+  if (unsent() > 0) {
     const base::Instant stalled = write_progress_at_ + core_->limits.write_timeout;
     if (stalled <= at) return close(CancelReason::kDisconnected);
     check_at(stalled);

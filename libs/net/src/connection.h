@@ -19,10 +19,13 @@ namespace etcdpp::net {
 /// and then waits briefly, because a reset could destroy the last bytes.
 class Connection final : public FdHandler, public SessionHost, private Timer {
  public:
-  Connection(std::shared_ptr<ListenerCore> core, ThreadState& thread, std::unique_ptr<ByteStream> stream, std::string peer);
+  Connection(std::shared_ptr<ListenerCore> core, ThreadState& thread, std::unique_ptr<ByteStream> stream, std::string peer,
+             std::shared_ptr<const TlsPeer> tls_peer = nullptr);
   ~Connection() override;
 
   void on_ready(std::uint32_t events) override;
+  /// See ThreadState::read_soon().
+  void read_unread();
   /// Collects and writes the data of the session. Call this in the write phase.
   void flush();
   /// Updates the events for epoll. Call this after any change that affects them.
@@ -48,6 +51,7 @@ class Connection final : public FdHandler, public SessionHost, private Timer {
   void check_at(base::Instant due) override;
   base::Instant now() const override { return thread_.io().now(); }
   std::string_view peer() const override { return peer_; }
+  std::shared_ptr<const TlsPeer> tls_peer() const override { return tls_peer_; }
   void on_timer() override;
 
   void read_some();
@@ -59,6 +63,10 @@ class Connection final : public FdHandler, public SessionHost, private Timer {
   /// Writes the large pieces of the session, at most `most` bytes, without copying them. Returns the number of bytes that the
   /// socket has accepted.
   std::size_t write_pieces(std::size_t most);
+  /// The number of bytes that wait for the socket, here or in the stream.
+  std::size_t unsent() const { return unsent_.size() - unsent_offset_ + stream_->unsent(); }
+  /// Gives the client write_timeout from now to take some of them.
+  void await_socket();
   void linger();
   void close(CancelReason reason);
 
@@ -66,6 +74,8 @@ class Connection final : public FdHandler, public SessionHost, private Timer {
   ThreadState& thread_;
   const std::unique_ptr<ByteStream> stream_;
   const std::string peer_;
+  const std::shared_ptr<const TlsPeer> tls_peer_;
+  HeldShare unsent_records_;  // of TLS
   std::unique_ptr<Session> session_;
   std::string first_bytes_;   // only until the protocol is known
   std::string unsent_;        // the data that the socket has not accepted
@@ -81,6 +91,7 @@ class Connection final : public FdHandler, public SessionHost, private Timer {
   Phase phase_ = Phase::kOpen;
   bool dirty_ = false;
   bool read_ended_ = false;
+  bool reads_soon_ = false;
 };
 
 }  // namespace etcdpp::net

@@ -13,6 +13,9 @@ class NetCategory final : public std::error_category {
       case Errc::kBadUrl: return "listen URL must be http://ip:port, https://ip:port or unix://path";
       case Errc::kTlsNotConfigured: return "an https or unixs URL needs a certificate";
       case Errc::kTooFewFiles: return "the limit of open files (ulimit -n) leaves none for clients; raise it above 150";
+      case Errc::kBadCertificate: return "unusable certificate";
+      case Errc::kBadTlsFile: return "unusable TLS file";
+      case Errc::kBadTlsSettings: return "invalid TLS settings";
     }
     return "unknown error of net";
   }

@@ -11,6 +11,8 @@
 
 #include <etcdpp/base/guarded.h>
 
+#include "tls/reverse_lookup.h"
+
 namespace etcdpp::net {
 namespace {
 
@@ -53,32 +55,36 @@ HostLookups::~HostLookups() {
 
 HostAddresses HostLookups::numeric(const std::string& host) { return ask_system(host, AI_NUMERICHOST); }
 
-void HostLookups::ask(const std::string& host, Waiter& waiter) {
-  const auto [place, first] = asked_.try_emplace(host);
+void HostLookups::ask(const std::string& host, Waiter& waiter) { pose({host, false}, waiter); }
+
+void HostLookups::ask_names(const std::string& address, Waiter& waiter) { pose({address, true}, waiter); }
+
+void HostLookups::pose(const Question& question, Waiter& waiter) {
+  const auto [place, first] = asked_.try_emplace(question);
   place->second.push_back(&waiter);
   if (!first) return;
   try {
-    std::thread([home = home_, host] {
+    std::thread([home = home_, question] {
       ::pthread_setname_np(::pthread_self(), "lookup");
-      HostAddresses found = ask_system(host, 0);
+      HostAddresses found = question.second ? HostAddresses{{}, {}, names_of_address(question.first)} : ask_system(question.first, 0);
       std::lock_guard lock(home->mutex);
       HostLookups* const lookups = home->lookups;
       if (lookups == nullptr) return;
-      lookups->io_.post([lookups, host, found = std::move(found)] { lookups->answer(host, found); });
+      lookups->io_.post([lookups, question, found = std::move(found)] { lookups->answer(question, found); });
     }).detach();
   } catch (const std::system_error& error) {
-    io_.post([this, host, why = std::string(error.what())] { answer(host, {{}, why}); });
+    io_.post([this, question, why = std::string(error.what())] { answer(question, {{}, why}); });
   }
 }
 
 void HostLookups::forget(Waiter& waiter) {
   std::erase(answering_, &waiter);
-  for (auto& [host, waiters] : asked_) std::erase(waiters, &waiter);
+  for (auto& [question, waiters] : asked_) std::erase(waiters, &waiter);
 }
 
-void HostLookups::answer(const std::string& host, const HostAddresses& found) {
+void HostLookups::answer(const Question& question, const HostAddresses& found) {
   // A waiter may ask for the same name again, or make others forget it.
-  answering_ = std::move(asked_.extract(host).mapped());
+  answering_ = std::move(asked_.extract(question).mapped());
   while (!answering_.empty()) {
     Waiter* const waiter = answering_.back();
     answering_.pop_back();

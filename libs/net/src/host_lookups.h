@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <etcdpp/net/io_thread.h>
@@ -19,6 +20,7 @@ struct SocketAddress {
 struct HostAddresses {
   std::vector<SocketAddress> addresses;  // with port 0
   std::string why;                       // why there are none
+  std::vector<std::string> names{};      // the answer to ask_names()
 };
 
 /// Finds the addresses of hosts. getaddrinfo() may block for half a minute, so it runs in a thread that lives as long as the
@@ -45,16 +47,21 @@ class HostLookups {
   static HostAddresses numeric(const std::string& host);
   /// Calls the waiter later, once.
   void ask(const std::string& host, Waiter& waiter);
+  /// The same for all names of an address, in the form of canonical_address().
+  void ask_names(const std::string& address, Waiter& waiter);
   /// The waiter is not called any more.
   void forget(Waiter& waiter);
 
  private:
   struct Home;
-  void answer(const std::string& host, const HostAddresses& found);
+  /// A host or an address, and whether its names are wanted.
+  using Question = std::pair<std::string, bool>;
+  void pose(const Question& question, Waiter& waiter);
+  void answer(const Question& question, const HostAddresses& found);
 
   IoThread& io_;
   const std::shared_ptr<Home> home_;
-  std::map<std::string, std::vector<Waiter*>> asked_;  // a thread looks up each of these names
+  std::map<Question, std::vector<Waiter*>> asked_;  // a thread looks up each of these
   std::vector<Waiter*> answering_;
 };
 

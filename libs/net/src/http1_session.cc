@@ -116,6 +116,7 @@ void Http1Session::dispatch() {
   http_1_0_ = parser_->http_1_0();
   HttpRequest request = parser_->take();
   request.peer = host_.peer();
+  request.tls = host_.tls_peer();
   chunked_ = false;
   parser_ = std::make_unique<Http1Parser>(limits_.max_http1_header, limits_.max_http1_body);
   if (!split_target(request)) return refuse(400, {});
@@ -139,6 +140,7 @@ bool Http1Session::begin_upload() {
   parser_->hand_out_body();
   HttpRequest request = parser_->take();
   request.peer = host_.peer();
+  request.tls = host_.tls_peer();
   HttpExchangePtr exchange(exchange_ = new Exchange(*this, thread_, server_, std::move(request)));
   upload_ = server_.begin_upload(*handler, std::move(exchange));
   if (!uploading_) {

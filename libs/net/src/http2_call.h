@@ -92,6 +92,7 @@ class Http2Call final : public GrpcCall, private Timer, private ReceiveGrant {
   std::string_view metadata(std::string_view key) const override;
   void visit_metadata(const std::function<void(std::string_view, std::string_view)>& visit) const override;
   std::string_view peer() const override { return peer_; }
+  const TlsPeer* tls_peer() const override { return tls_peer_.get(); }
   std::optional<base::Instant> deadline() const override { return deadline_; }
   base::Instant started_at() const override { return started_at_; }
   Executor& executor() const override;
@@ -174,6 +175,7 @@ class Http2Call final : public GrpcCall, private Timer, private ReceiveGrant {
   std::int32_t stream_id_ = 0;
   const GrpcMethod* method_ = nullptr;
   std::string peer_;
+  std::shared_ptr<const TlsPeer> tls_peer_;
   base::Instant started_at_{};
   std::optional<base::Instant> deadline_;
 

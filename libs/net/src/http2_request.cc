@@ -50,6 +50,7 @@ Http2Request::~Http2Request() {
 
 void Http2Request::begin(bool header_too_large) {
   request_.peer = session_.peer();
+  request_.tls = session_.tls_peer();
   count_request_memory();
   if (header_too_large) return refuse(431);
   if (!session_.held_requests().has_room()) return refuse(503, ": too many requests are open");

@@ -54,6 +54,7 @@ class Http2Session final : public Session {
   bool streams_crowded() const { return !unread_streams_.has_room(); }
   base::Instant now() const { return host_.now(); }
   std::string_view peer() const { return host_.peer(); }
+  std::shared_ptr<const TlsPeer> tls_peer() const { return host_.tls_peer(); }
   /// Sends HEADERS that end the stream, for a response without messages.
   void submit_trailers_only(Http2Call& call, unsigned http_status, const Status& status);
   /// Sends HEADERS that end the stream after the messages that were sent, even if its window is closed.

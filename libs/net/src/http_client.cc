@@ -9,21 +9,26 @@
 #include "client_connection.h"
 #include "dial.h"
 #include "host_port.h"
+#include "tls/outgoing_handshake.h"
+#include "tls/tls_state.h"
 
 namespace etcdpp::net {
 
 struct HttpClient::State {
   IoThread& io;
-  ClientPool pool;
+  std::shared_ptr<Tls> tls;  // may be null
+  ClientPool pool{};
 };
 
 namespace {
 
-/// Finds the host and port of "http://host:port". Returns what is wrong, or null.
+/// As in etcd.
+constexpr base::Duration kLongestHandshake = std::chrono::seconds(10);
+
+/// Finds the host and port of "http://host:port" or "https://host:port". Returns what is wrong, or null.
 const char* parse_server_url(std::string_view url, HostPort& out) {
-  static constexpr std::string_view kScheme = "http://";
-  if (!url.starts_with(kScheme)) return "the URL does not begin with http:// or unix://";
-  url.remove_prefix(kScheme.size());
+  if (!url.starts_with("http://") && !url.starts_with("https://")) return "the URL does not begin with http://, https://, unix:// or unixs://";
+  url.remove_prefix(url.find("//") + 2);
   if (url.ends_with('/')) url.remove_suffix(1);
   if (const char* wrong = HostPort::parse(url, out)) return wrong;
   return out.host.empty() || !is_host(url) ? "the URL has no valid host" : nullptr;
@@ -53,7 +58,9 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
     if (!request.body.empty()) body_.emplace_back(base::SharedBytes(request.body));
     std::ranges::move(request.shared, std::back_inserter(body_));
     if (streamed_) waiting_.append(head_);
-    ClientConnection* const kept = streamed_ ? nullptr : state_.pool.take(address_);
+    // etcd closes idle connections of its peer port after 5 s, which only a request that may be repeated survives.
+    const base::Instant used_since = repeated_ && secure_ ? state_.io.now() - kIdleTime : base::Instant::min();
+    ClientConnection* const kept = streamed_ ? nullptr : state_.pool.take(pool_address(), used_since);
     if (kept != nullptr) {
       use(*kept);
     } else {
@@ -63,6 +70,7 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
 
   ~Call() override {
     if (dial_ != nullptr) dial_->give_up();
+    if (handshake_ != nullptr) handshake_->give_up();
     if (connection_ != nullptr) connection_->close();
   }
 
@@ -89,11 +97,15 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
  private:
   /// Returns what is wrong with the URL, or null.
   const char* find_server(const std::string& url) {
-    if (url.starts_with("unix://")) {
+    secure_ = url.starts_with("https://") || url.starts_with("unixs://");
+    if (secure_ && !state_.tls) return "TLS is not set up for such URLs";
+    if (url.starts_with("unix://") || url.starts_with("unixs://")) {
       const auto socket = ListenUrl::parse(url);
       if (!socket) return "the path of a unix socket must have 1 to 107 bytes";
       socket_path_ = socket->host;
       address_ = url;
+      HostPort name;
+      host_ = !socket_path_.contains('/') && HostPort::parse(socket_path_, name) == nullptr ? name.host : "localhost";
       return nullptr;
     }
     HostPort server;
@@ -104,6 +116,9 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
     address_ = (v6 ? "[" + host_ + "]:" : host_ + ":") + std::to_string(port_);
     return nullptr;
   }
+
+  /// One address may serve both schemes.
+  std::string pool_address() const { return secure_ ? "tls " + address_ : address_; }
 
   void write_head(const OutgoingRequest& request) {
     head_ = request.method + " " + request.target + " HTTP/1.1\r\nHost: " + (socket_path_.empty() ? address_ : "localhost") + "\r\n";
@@ -122,9 +137,20 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
     const auto done = [this](std::unique_ptr<ByteStream> stream, const std::string& why) {
       dial_ = nullptr;
       if (!stream) return fail(why);
-      use(*new ClientConnection(state_.io, state_.pool, address_, std::move(stream)));
+      if (secure_) return shake_hands(std::move(stream));
+      use(*new ClientConnection(state_.io, state_.pool, pool_address(), std::move(stream), kIdleTime));
     };
     dial_ = socket_path_.empty() ? &Dial::start(state_.io, host_, port_, timeouts_.connect, done) : &Dial::start(state_.io, socket_path_, timeouts_.connect, done);
+  }
+
+  void shake_hands(std::unique_ptr<ByteStream> socket) {
+    const auto done = [this](std::unique_ptr<ByteStream> stream, const std::string& why) {
+      handshake_ = nullptr;
+      if (!stream) return fail(std::string(kTlsFailed) + why);
+      use(*new ClientConnection(state_.io, state_.pool, pool_address(), std::move(stream), kIdleTimeWithTls));
+    };
+    const base::Duration timeout = timeouts_.read > base::Duration::zero() ? std::min(timeouts_.read, kLongestHandshake) : kLongestHandshake;
+    handshake_ = &OutgoingHandshake::start(state_.io, state_.tls, std::move(socket), host_, timeout, done);
   }
 
   void use(ClientConnection& connection) {
@@ -152,6 +178,7 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
   /// The last function of this object that runs.
   void fail(const std::string& why) {
     ended_ = true;
+    if (why.starts_with(kTlsFailed)) state_.tls->state().report_failed_dial(address_, why.substr(kTlsFailed.size()), state_.io.now());
     handler_.on_failed(why);
   }
 
@@ -188,13 +215,16 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
   SendQueue waiting_;               // what is streamed before there is a connection
   std::string failure_;             // what is wrong with the arguments
   Dial* dial_ = nullptr;
+  OutgoingHandshake* handshake_ = nullptr;
   ClientConnection* connection_ = nullptr;
+  bool secure_ = false;
   bool paused_ = false;
   bool ended_ = false;              // nothing more can be streamed
   bool repeated_;                   // the request may not be sent again
 };
 
-HttpClient::HttpClient(IoThread& thread) : state_(std::make_unique<State>(thread)) {}
+HttpClient::HttpClient(IoThread& thread) : HttpClient(thread, nullptr) {}
+HttpClient::HttpClient(IoThread& thread, std::shared_ptr<Tls> tls) : state_(std::make_unique<State>(thread, std::move(tls))) {}
 HttpClient::~HttpClient() = default;
 
 void HttpClient::keep_idle(std::size_t most) { state_->pool.most_idle = most; }

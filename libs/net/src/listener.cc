@@ -9,10 +9,12 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 
 #include <etcdpp/net/errc.h>
+#include <etcdpp/net/tls.h>
 
 #include "connection.h"
 #include "listener_core.h"
@@ -158,6 +160,7 @@ class Acceptor final : public FdHandler, private Timer {
     if (address.ss_family != AF_UNIX) set_tcp_options(fd, core_->limits.write_timeout);
     IoThread& target = core_->threads.next();
     auto adopt = [core = core_, fd, peer = name_of(address), &target]() mutable {
+      if (core->security.tls) return core->handshakes[target.index()]->accept(core, plain_stream(fd), std::move(peer));
       // The connection belongs to its thread, which destroys it with retire().
       new Connection(core, target.local<ThreadState>(), plain_stream(fd), std::move(peer));
     };
@@ -184,9 +187,11 @@ struct Listener::Core {
   bool started = false;
   bool drained = false;
 
-  /// Calls `act` for every connection of this listener, in their threads, and returns when that is done.
+  /// Calls `act` for every connection of this listener, in their threads, and returns when that is done. Handshakes
+  /// have nothing to finish, so they are closed.
   void for_each_connection(void (Connection::*act)()) {
     shared->threads.run_in_each([this, act](IoThread& io) {
+      if (shared->security.tls) shared->handshakes[io.index()]->close_all();
       const std::vector<Connection*> all = io.local<ThreadState>().connections();
       for (Connection* connection : all) {
         if (connection->core() == shared.get()) (connection->*act)();
@@ -202,8 +207,13 @@ struct Listener::Core {
 
 base::Result<std::unique_ptr<Listener>> Listener::open(std::string_view url, IoThreads& threads, Protocols protocols,
                                                        const Limits& limits, base::Logger& logger) {
+  return open(url, threads, protocols, limits, logger, {});
+}
+
+base::Result<std::unique_ptr<Listener>> Listener::open(std::string_view url, IoThreads& threads, Protocols protocols,
+                                                       const Limits& limits, base::Logger& logger, ListenerSecurity security) {
   ETCDPP_ASSIGN(const ListenUrl parsed, ListenUrl::parse(url));
-  if (parsed.tls) return base::Error(Errc::kTlsNotConfigured, std::string(url));
+  if (parsed.tls && !(security.tls && security.tls->settings().certificate.given())) return base::Error(Errc::kTlsNotConfigured, std::string(url));
   std::size_t max_of_process = 0;
   if (limits.max_connections == 0) {
     ETCDPP_ASSIGN(max_of_process, connection_limit());
@@ -213,6 +223,11 @@ base::Result<std::unique_ptr<Listener>> Listener::open(std::string_view url, IoT
   shared->max_connections = limits.max_connections != 0 ? limits.max_connections : max_of_process;
   shared->max_of_process = max_of_process;
   shared->unix_socket = parsed.unix_socket;
+  if (parsed.tls) {
+    shared->security = std::move(security);
+    const std::size_t places = std::max<std::size_t>(1, limits.max_handshakes / threads.size());
+    for (unsigned i = 0; i < threads.size(); ++i) shared->handshakes.push_back(std::make_unique<IncomingHandshakes>(threads[i], places));
+  }
   if (parsed.unix_socket) {
     shared->address = parsed.host;
   } else {
@@ -241,6 +256,7 @@ Listener::~Listener() { stop({}); }
 
 const std::string& Listener::address() const { return core_->shared->address; }
 std::uint16_t Listener::port() const { return core_->shared->port; }
+const ListenerSecurity& Listener::security() const { return core_->shared->security; }
 
 void Listener::start() {
   core_->started = true;

@@ -7,11 +7,14 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <vector>
 
 #include <etcdpp/base/logger.h>
 #include <etcdpp/net/io_thread.h>
 #include <etcdpp/net/limits.h>
 #include <etcdpp/net/listener.h>
+
+#include "tls/incoming_handshakes.h"
 
 namespace etcdpp::net {
 
@@ -30,6 +33,9 @@ struct ListenerCore {
   bool unix_socket = false;
   std::size_t max_connections = 0;
   std::size_t max_of_process = 0;  // 0 means no limit
+  ListenerSecurity security;
+  /// One for each I/O thread, which alone uses it. Empty without TLS.
+  std::vector<std::unique_ptr<IncomingHandshakes>> handshakes;
 
   // The following members can be used from any thread.
   /// The number of connections of all listeners. They share the file descriptors of the process.

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <limits>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -62,6 +63,8 @@ class SessionHost {
   virtual void check_at(base::Instant due) = 0;
   virtual base::Instant now() const = 0;
   virtual std::string_view peer() const = 0;
+  /// Null without TLS.
+  virtual std::shared_ptr<const TlsPeer> tls_peer() const { return nullptr; }
 };
 
 }  // namespace etcdpp::net

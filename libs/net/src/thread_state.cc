@@ -28,6 +28,22 @@ void ThreadState::forget(Connection& connection, bool dirty) {
   connections_.pop_back();
   if (dirty) std::erase(dirty_, &connection);
   std::replace(flushing_.begin(), flushing_.end(), &connection, static_cast<Connection*>(nullptr));
+  std::replace(with_unread_.begin(), with_unread_.end(), &connection, static_cast<Connection*>(nullptr));
+}
+
+void ThreadState::read_soon(Connection& connection) {
+  with_unread_.push_back(&connection);
+  if (with_unread_.size() == 1) io_.post([this] { read_unread(); });
+}
+
+void ThreadState::read_unread() {
+  // Connections that ask again wait for the next task.
+  const std::size_t count = with_unread_.size();
+  for (std::size_t i = 0; i < count; ++i) {
+    if (with_unread_[i] != nullptr) with_unread_[i]->read_unread();
+  }
+  with_unread_.erase(with_unread_.begin(), with_unread_.begin() + static_cast<std::ptrdiff_t>(count));
+  if (!with_unread_.empty()) io_.post([this] { read_unread(); });
 }
 
 std::size_t ThreadState::bytes_for_each() const {

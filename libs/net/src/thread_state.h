@@ -35,6 +35,8 @@ class ThreadState final : private Timer {
   char* read_buffer() { return read_buffer_.get(); }
 
   void mark_dirty(Connection& connection) { dirty_.push_back(&connection); }
+  /// Lets the connection read after the sockets of this turn or the next. Epoll does not report what TLS has read ahead.
+  void read_soon(Connection& connection);
   void adopt(Connection& connection);
   /// Call this before a connection is destroyed.
   void forget(Connection& connection, bool dirty);
@@ -72,6 +74,7 @@ class ThreadState final : private Timer {
 
  private:
   void write_phase();
+  void read_unread();
   /// Checks the readers while unread answers use up their memory.
   void on_timer() override;
 
@@ -84,6 +87,7 @@ class ThreadState final : private Timer {
 
   std::vector<Connection*> dirty_;
   std::vector<Connection*> flushing_;
+  std::vector<Connection*> with_unread_;  // null for those that have been closed
   std::vector<std::unique_ptr<Http2Call>> calls_;
   struct EndedStream {
     CallRef call;  // released after the stream

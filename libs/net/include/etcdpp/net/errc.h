@@ -10,6 +10,9 @@ enum class Errc {
   kBadUrl = 1,        // the URL is not http://ip:port, https://ip:port, unix://path or unixs://path
   kTlsNotConfigured,  // https:// or unixs:// without a certificate
   kTooFewFiles,       // the limit of open files leaves none for clients
+  kBadCertificate,    // a certificate cannot be parsed
+  kBadTlsFile,        // a file with certificates or a key cannot be read or used
+  kBadTlsSettings,    // the settings of TLS do not fit together
 };
 
 const std::error_category& net_category();

@@ -17,6 +17,7 @@
 #include <etcdpp/net/shared_piece.h>
 #include <etcdpp/net/status.h>
 #include <etcdpp/net/timer_wheel.h>
+#include <etcdpp/net/tls_peer.h>
 
 namespace etcdpp::net {
 
@@ -75,6 +76,9 @@ class GrpcCall {
   /// The address of the client: "127.0.0.1:51234", "[::1]:51234", or "@" on a unix socket. It is valid as long as the
   /// call.
   virtual std::string_view peer() const = 0;
+  /// Null unless the call has come over its own connection with TLS. So a call of the JSON gateway never has the identity
+  /// of a certificate. The result is valid as long as the call.
+  virtual const TlsPeer* tls_peer() const { return nullptr; }
   /// The deadline according to grpc-timeout.
   virtual std::optional<base::Instant> deadline() const = 0;
   virtual base::Instant started_at() const = 0;

@@ -12,6 +12,7 @@
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/net/executor.h>
 #include <etcdpp/net/shared_piece.h>
+#include <etcdpp/net/tls_peer.h>
 
 namespace etcdpp::net {
 
@@ -27,6 +28,7 @@ struct HttpRequest {
   HttpHeaders headers;
   std::string body;
   std::string peer;     // "127.0.0.1:51234"
+  std::shared_ptr<const TlsPeer> tls{};  // null without TLS
 
   /// The first value of this header, or empty.
   std::string_view header(std::string_view name) const;

@@ -13,12 +13,14 @@
 
 namespace etcdpp::net {
 
+class Tls;
+
 /// The timeouts of outgoing connections. 0 means no limit.
 struct ClientTimeouts {
   /// The longest time for looking up the host name and connecting, taken together.
   base::Duration connect = std::chrono::seconds(2);
   /// The longest time without any byte of the response. It begins when the request has been sent as a whole, and does not run
-  /// while reading is paused.
+  /// while reading is paused. A TLS handshake may take as long, but at most 10 s.
   base::Duration read = std::chrono::seconds(5);
   /// The longest time in which the socket accepts nothing, although there is something to send.
   base::Duration write = std::chrono::seconds(5);
@@ -82,23 +84,30 @@ class HttpClientCall {
 ///
 /// Threads: call everything in `thread`. The constructor and the destructors may also be called while that thread is
 /// not running. Ownership: a handler must outlive its call, the client must outlive all calls, and the thread must
-/// outlive the client. Limit: at most kMostIdle idle connections are kept for each address, each for kIdleTime.
+/// outlive the client. Limit: at most kMostIdle idle connections are kept for each address, each for kIdleTime,
+/// or for kIdleTimeWithTls, because a handshake is expensive.
 class HttpClient {
  public:
   /// What on_failed() gets if nobody listens at the address.
   static constexpr std::string_view kRefused = "connect: connection refused";
+  /// What on_failed() gets if TLS has failed begins with this. The rest names the cause.
+  static constexpr std::string_view kTlsFailed = "TLS failed: ";
   static constexpr std::size_t kLowWater = 64 * 1024;
   static constexpr std::size_t kMostIdle = 8;
   static constexpr base::Duration kIdleTime = std::chrono::seconds(4);
+  static constexpr base::Duration kIdleTimeWithTls = std::chrono::seconds(30);
 
   explicit HttpClient(IoThread& thread);
+  /// This client can reach https and unixs URLs too, unless `tls` is null. It offers no protocol by ALPN.
+  HttpClient(IoThread& thread, std::shared_ptr<Tls> tls);
   ~HttpClient();
 
   /// Keeps up to this many idle connections for each address, instead of kMostIdle.
   void keep_idle(std::size_t most);
 
-  /// `url` is "http://host:port" or "unix://path". The host may be a name, which is looked up without blocking the
-  /// thread. A bad URL or header is reported through on_failed(), like any other error.
+  /// `url` is "http://host:port" or "unix://path", or the same with https or unixs. The host may be a name, which is looked
+  /// up without blocking the thread. Over unixs://name:1, the certificate must have that name, and over other paths
+  /// "localhost". A bad URL or header is reported through on_failed(), like any other error.
   std::unique_ptr<HttpClientCall> send(const std::string& url, OutgoingRequest request, HttpClientHandler& handler);
 
  private:

@@ -61,6 +61,11 @@ struct Limits {
   // The limit for connections of a listener. With 0, all listeners of the process together accept as many connections
   // as the limit of open files allows, less 150 for the server itself. In etcd, each listener accepts that many.
   std::size_t max_connections = 0;
+
+  // These limits concern the handshakes of a listener with TLS.
+  base::Duration handshake_timeout = std::chrono::seconds(10);  // from the acceptance to the end, as in etcd
+  std::size_t max_handshakes = 512;                             // * begun ones; above: further ones wait
+  base::Duration handshake_patience = std::chrono::seconds(1);  // * at the limit, how long a client may let the server wait
 };
 
 }  // namespace etcdpp::net

@@ -15,6 +15,8 @@
 
 namespace etcdpp::net {
 
+class Tls;
+
 /// The parts of a listen URL: http://ip:port, https://ip:port, unix://path or unixs://path. As in etcd, the only host
 /// name that is accepted is localhost.
 struct ListenUrl {
@@ -35,6 +37,17 @@ struct ListenUrl {
 struct Protocols {
   const GrpcServer* grpc = nullptr;
   const HttpServer* http = nullptr;
+};
+
+/// How a port with an https or unixs URL uses TLS.
+struct ListenerSecurity {
+  /// It must have a certificate.
+  std::shared_ptr<Tls> tls{};
+  /// Connections without TLS are served too. The first byte tells them apart.
+  bool plain_too = false;
+  /// A client's certificate must name the address from which it connects, directly or through DNS, unless it has no
+  /// names at all. etcd checks this for peers and for metrics. Nothing is served before the check has ended.
+  bool check_address = false;
 };
 
 /// Counters of a listener for the metrics. They can be read from any thread.
@@ -59,6 +72,9 @@ class Listener {
  public:
   static base::Result<std::unique_ptr<Listener>> open(std::string_view url, IoThreads& threads, Protocols protocols,
                                                       const Limits& limits, base::Logger& logger);
+  /// The same with TLS. For an http or unix URL, `security` is ignored.
+  static base::Result<std::unique_ptr<Listener>> open(std::string_view url, IoThreads& threads, Protocols protocols,
+                                                      const Limits& limits, base::Logger& logger, ListenerSecurity security);
   /// If the listener is still running, this cancels all calls. It also removes the file of a unix socket.
   ~Listener();
 
@@ -66,6 +82,8 @@ class Listener {
   /// the kernel chose.
   const std::string& address() const;
   std::uint16_t port() const;
+  /// Its `tls` is null if the URL has no TLS.
+  const ListenerSecurity& security() const;
 
   void start();
   /// Accepts no more connections. Open connections get GOAWAY, and end when their calls have ended. New calls on them

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <string>
+
+#include "credentials.h"
+
+namespace etcdpp::net {
+
+/// These functions explain why TLS has failed, unless the reason is a verdict on the other side's certificate. `role`
+/// is that of this side. The texts begin with Go's words.
+
+/// The other side has sent this fatal alert.
+std::string explain_alert(int alert, const Credentials& credentials, CertificateRole role);
+/// OpenSSL has given up. This empties the thread's queue of errors.
+std::string explain_openssl_error(const Credentials& credentials, CertificateRole role);
+
+}  // namespace etcdpp::net
