@@ -18,6 +18,7 @@ etcdpp_add_library(server
     src/rpc/write_conflicts.cc src/server.cc src/service_manager.cc src/small_buckets.cc src/snapshot_installer.cc src/snapshot_recovery.cc
     src/standstill.cc src/state_comparison.cc src/storage.cc src/takeover.cc src/threads.cc src/transfer_holds.cc src/txn_comparison.cc src/waiters.cc
     src/wal_loop.cc
+    src/tls/auto_tls.cc src/tls/member_tls.cc src/tls/ports.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::wal etcdpp::backend etcdpp::mvcc etcdpp::exchange etcdpp::lease etcdpp::net etcdpp::gateway etcdpp::transport etcdpp::messages
   PRIVATE_DEPS etcdpp::proto OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json)
 

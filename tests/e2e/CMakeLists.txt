@@ -1,6 +1,7 @@
 # The programs as a user starts them. Each name is a script in this folder.
 set(e2e_scripts etcdppctl_e2e readme_session operator_session many_lists idle_streams
   starts bad_flags wrong_data_dirs damaged_files full_disk failing_disk end_by_signal hostile_clients greedy_clients long_reads operator_view etcdctl_arguments hostile_http bad_calls http_endpoints
+  tls_ports
   cluster_commands cluster_starts cluster_view leader_changes file_commands make_mirror checks discovery corruption
   wal_damage waldump_page waldump_live json_clients backup_page cluster_pages kubernetes_page undelete snapshots recover disasters same_as_etcdctl same_as_etcdutl history interactive top dry_run migrate go_back go_back_page
   lost_output)

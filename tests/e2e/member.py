@@ -52,7 +52,7 @@ def read(path):
 
 
 class Member:
-    """Started on new ports, unless told; `flags` (name: value) win over the usual ones. `ready`: it serves; else it has ended,
+    """Started on new ports, unless told; `flags` (name: value) win over the usual ones, and None leaves one out. `ready`: it serves; else it has ended,
     which is for the caller to judge. Its log is beside its directory, or in a folder of its own. It says the same peer URL at
     every start, nobody's unless `own_peer_url`."""
 
@@ -66,7 +66,7 @@ class Member:
                      "--listen-peer-urls": peer, "--initial-advertise-peer-urls": said,
                      "--initial-cluster": f"{flags.get('--name', 'm1')}={said}"} | flags
         with open(self.log_path, "wb") as log:
-            self.process = subprocess.Popen([server, *(f"{flag}={value}" for flag, value in arguments.items())], stdout=log, stderr=log,
+            self.process = subprocess.Popen([server, *(f"{flag}={value}" for flag, value in arguments.items() if value is not None)], stdout=log, stderr=log,
                                             env=env, preexec_fn=preexec)
         self.ready = wait and self.await_ready()
 

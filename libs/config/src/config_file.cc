@@ -114,6 +114,21 @@ constexpr Alias kDiscoverySecure[] = {{"cert", "discovery-cert"},
                                       {"insecure-skip-tls-verify", "discovery-insecure-skip-tls-verify"}};
 constexpr Alias kDiscoveryAuth[] = {{"username", "discovery-user"}, {"password", "discovery-password"}};
 
+/// Settings that have no flag. The name is the place in the file.
+constexpr Flag kOnlyInFile[] = {
+    {Group::kSecurity, "client-transport-security.allowed-cn", [](Config& c) -> Field { return &c.client_tls.allowed_cn; }, "", ""},
+    {Group::kSecurity, "client-transport-security.skip-client-san-verification", [](Config& c) -> Field { return &c.client_tls.skip_client_san_verification; }, "", ""},
+    {Group::kClustering, "discovery-config.client.secure.server-name", [](Config& c) -> Field { return &c.discovery.server_name; }, "", ""}};
+
+/// Reads the key at `path` below `node`. A section that is no map is reported elsewhere.
+base::Result<> read_at(const YAML::Node& node, std::string_view path, const Flag& flag, Config& config) {
+  if (!node.IsMap()) return {};
+  const std::size_t dot = path.find('.');
+  const YAML::Node below = node[std::string(path.substr(0, dot))];
+  if (!below.IsDefined()) return {};
+  return dot == path.npos ? read_value(std::string(flag.name), below, flag, config) : read_at(below, path.substr(dot + 1), flag, config);
+}
+
 /// Flags that a file can contain only within a section, or not at all. (etcd's own sample file has "discovery-fallback:
 /// proxy", which the flag refuses.)
 bool only_elsewhere(std::string_view name) {
@@ -148,6 +163,7 @@ base::Result<> read_document(const YAML::Node& root, Config& config) {
   };
   ETCDPP_TRY(section("client-transport-security", kClientTls));
   ETCDPP_TRY(section("peer-transport-security", kPeerTls));
+  for (const Flag& flag : kOnlyInFile) ETCDPP_TRY(read_at(root, flag.name, flag, config));
   ETCDPP_TRY(section("socket-options", kSocket));
   ETCDPP_TRY(section("discovery-config", kDiscovery));
   if (const YAML::Node discovery = root["discovery-config"]; discovery.IsDefined() && discovery.IsMap()) {

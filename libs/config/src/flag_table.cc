@@ -132,7 +132,7 @@ constexpr Flag kFlags[] = {
     {Group::kSecurity, "client-cert-auth", [](Config& c) -> Field { return &c.client_tls.client_cert_auth; }, "",
      "Require certificates from clients."},
     {Group::kSecurity, "client-cert-file", [](Config& c) -> Field { return &c.client_tls.client_cert_file; }, "",
-     "Certificate that the server uses when it connects to itself, if it is not --cert-file."},
+     "Certificate with which etcd connects to itself. It is only checked: the JSON gateway needs no connection."},
     {Group::kSecurity, "client-key-file", [](Config& c) -> Field { return &c.client_tls.client_key_file; }, "",
      "Private key of --client-cert-file."},
     {Group::kSecurity, "client-crl-file", [](Config& c) -> Field { return &c.client_tls.crl_file; }, "",

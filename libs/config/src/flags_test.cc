@@ -289,11 +289,11 @@ TEST_CASE("flags: what cannot be followed is refused, what is not needed is name
     }
   }
   CHECK(refused == std::set<std::string_view>{"enable-log-rotation", "socket-reuse-port"});
-  CHECK(named.size() == 30);
+  CHECK(named.size() == 7);
   CHECK(settings_without_effect(Config{}).empty());
   Config config;
   config.listen_client_urls = {{"https", "127.0.0.1:1", ""}};
-  CHECK_FALSE(check_supported(config));
+  CHECK(check_supported(config));
 }
 
 TEST_CASE("flags: feature gates add up, and all that etcd knows are taken") {

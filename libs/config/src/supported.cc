@@ -19,13 +19,8 @@ constexpr std::string_view kNotYet[] = {
 // The settings of features that are off or do not exist. etcd would not use them either, or nobody relies on them. The
 // member starts, and names them in one warning.
 constexpr std::string_view kWithoutEffect[] = {
-    // TLS between members does not exist yet, and the times of peer connections are fixed.
-    "raft-read-timeout", "raft-write-timeout", "peer-cert-file", "peer-key-file", "peer-client-cert-auth", "peer-client-cert-file",
-    "peer-client-key-file", "peer-trusted-ca-file", "peer-cert-allowed-cn", "peer-cert-allowed-hostname", "peer-auto-tls", "peer-crl-file",
-    "peer-skip-client-san-verification", "downgrade-check-time",
-    // TLS is only for https URLs, which are refused.
-    "cert-file", "key-file", "client-cert-auth", "client-cert-file", "client-key-file", "client-crl-file", "client-cert-allowed-hostname",
-    "trusted-ca-file", "auto-tls", "cipher-suites", "tls-min-version", "tls-max-version",
+    // The times of peer connections are fixed.
+    "raft-read-timeout", "raft-write-timeout", "downgrade-check-time",
     // Authentication cannot be enabled.
     "auth-token", "auth-token-ttl",
     // They show the internals of a Go program.
@@ -45,11 +40,6 @@ base::Error not_yet(std::string what) { return {Errc::kNotSupportedYet, std::mov
 base::Result<> check_supported(const Config& config) {
   for (const std::string_view name : kNotYet) {
     if (is_changed(name, config)) return not_yet("--" + std::string(name) + "=" + flag_text(*find_flag(name), config));
-  }
-  for (const auto* urls : {&config.listen_client_urls, &config.listen_client_http_urls, &config.listen_peer_urls, &config.listen_metrics_urls}) {
-    for (const Url& url : *urls) {
-      if (url.tls()) return not_yet("TLS, needed to listen on " + url.text());
-    }
   }
   return {};
 }

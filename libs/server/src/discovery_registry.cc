@@ -15,6 +15,7 @@
 #include "discovery.h"
 #include "errc.h"
 #include "network/questions.h"
+#include "tls/member_tls.h"
 
 namespace etcdpp::server {
 
@@ -40,9 +41,10 @@ std::string decoded(const nlohmann::json& object, const char* name) {
 
 class Registry {
  public:
-  Registry(const config::Config& config, const base::Clock& clock, base::Logger& logger)
-      : discovery_(config.discovery), logger_(logger), questions_(clock), prefix_("/_etcd/registry/" + config.discovery.token) {
-    for (const std::string& endpoint : discovery_.endpoints) urls_.push_back(endpoint.contains("://") ? endpoint : "http://" + endpoint);
+  Registry(const config::Config& config, const std::shared_ptr<net::Tls>& tls, const base::Clock& clock, base::Logger& logger)
+      : discovery_(config.discovery), logger_(logger), questions_(clock, tls), prefix_("/_etcd/registry/" + config.discovery.token) {
+    const std::string scheme = discovery_has_tls(discovery_) ? "https://" : "http://";
+    for (const std::string& endpoint : discovery_.endpoints) urls_.push_back(endpoint.contains("://") ? endpoint : scheme + endpoint);
   }
 
   struct Seat {
@@ -129,7 +131,8 @@ base::Result<DiscoveredCluster> discover_by_registry(const config::Config& confi
   const std::vector<std::string> urls = config::url_texts(config.initial_advertise_peer_urls);
   Registry::Seat own{base::hex(config::member_id(urls, config.discovery.token)), {}};
   for (const std::string& url : urls) own.members += (own.members.empty() ? "" : ",") + config.name + "=" + url;
-  Registry registry(config, clock, logger);
+  ETCDPP_ASSIGN(const auto tls, load_discovery_tls(config, logger));
+  Registry registry(config, tls, clock, logger);
   ETCDPP_ASSIGN(const std::size_t size, registry.size());
   const auto is_own = [&own](const Registry::Seat& seat) { return seat.id == own.id; };
   ETCDPP_ASSIGN(std::vector<Registry::Seat> seats, registry.seats());

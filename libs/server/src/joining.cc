@@ -117,7 +117,7 @@ base::Result<> check_versions(Questions& questions, const RunningCluster& cluste
 
 }  // namespace
 
-base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, const base::Clock& clock, base::Logger& logger) {
+base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, std::shared_ptr<net::Tls> tls, const base::Clock& clock, base::Logger& logger) {
   ETCDPP_ASSIGN(const config::InitialCluster flags, config.members());
   const bool joins = config.initial_cluster_state == "existing";
   // As in etcd, a member that joins has the URLs with which it was added, whatever it advertises.
@@ -128,7 +128,7 @@ base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, c
     if (name != config.name) std::ranges::copy(config::url_texts(members_urls), std::back_inserter(urls));
   std::ranges::sort(urls);
   if (urls.empty() && !joins) return std::nullopt;
-  Questions questions(clock);
+  Questions questions(clock, std::move(tls));
   auto cluster = find_cluster(questions, urls, joins ? kJoinPatience : kFirstStartPatience);
   if (!joins) {
     if (!cluster) return std::nullopt;

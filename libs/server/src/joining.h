@@ -1,11 +1,13 @@
 #pragma once
 
+#include <memory>
 #include <optional>
 
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/logger.h>
 #include <etcdpp/base/result.h>
 #include <etcdpp/config/config.h>
+#include <etcdpp/net/tls.h>
 
 #include "bootstrap.h"
 
@@ -20,6 +22,6 @@ namespace etcdpp::server {
 /// With `new`, the others are asked for a second only, since they may be starting, too. The result is empty.
 ///
 /// Threads: it waits for the network, up to 10 s for each address. The errors are single lines that say what to do.
-base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, const base::Clock& clock, base::Logger& logger);
+base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, std::shared_ptr<net::Tls> tls, const base::Clock& clock, base::Logger& logger);
 
 }  // namespace etcdpp::server

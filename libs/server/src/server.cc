@@ -39,6 +39,8 @@
 #include "rpc/request_log.h"
 #include "rpc/watch_service.h"
 #include "threads.h"
+#include "tls/member_tls.h"
+#include "tls/ports.h"
 
 namespace etcdpp::server {
 
@@ -97,6 +99,7 @@ class Server::Running {
   const config::Config& config_;
   std::optional<config::Config> discovered_config_;  // the same, with the members that were found
   base::Logger& logger_;
+  MemberTls tls_;
   net::GrpcServer grpc_;
   gateway::Gateway gateway_;
   net::HttpServer http_;
@@ -129,15 +132,16 @@ class Server::Running {
 base::Result<> Server::Running::bind_listeners() {
   const net::Limits limits = limits_of(config_);
   const bool split = !config_.listen_client_http_urls.empty();
-  const auto open = [&](const config::Url& url, net::Protocols protocols, auto& listeners) -> base::Result<> {
-    ETCDPP_ASSIGN(auto listener, net::Listener::open(url.text(), io_, protocols, limits, logger_));
-    listeners.push_back(std::move(listener));
+  const auto open = [&](const std::vector<config::Url>& urls, net::Protocols protocols, bool check_address, auto& listeners) -> base::Result<> {
+    for (const Port& port : ports_of(urls, tls_.clients, check_address)) {
+      ETCDPP_ASSIGN(auto listener, net::Listener::open(port.url, io_, protocols, limits, logger_, port.security));
+      listeners.push_back(std::move(listener));
+    }
     return {};
   };
-  for (const config::Url& url : config_.listen_client_urls) ETCDPP_TRY(open(url, {&grpc_, split ? nullptr : &http_}, listeners_));
-  for (const config::Url& url : config_.listen_client_http_urls) ETCDPP_TRY(open(url, {nullptr, &http_}, listeners_));
-  for (const config::Url& url : config_.listen_metrics_urls) ETCDPP_TRY(open(url, {nullptr, &monitoring_}, monitoring_listeners_));
-  return {};
+  ETCDPP_TRY(open(config_.listen_client_urls, {&grpc_, split ? nullptr : &http_}, false, listeners_));
+  ETCDPP_TRY(open(config_.listen_client_http_urls, {nullptr, &http_}, false, listeners_));
+  return open(config_.listen_metrics_urls, {nullptr, &monitoring_}, !config_.client_tls.skip_client_san_verification, monitoring_listeners_);
 }
 
 base::Result<> Server::Running::start(Options options) {
@@ -145,6 +149,7 @@ base::Result<> Server::Running::start(Options options) {
   logger_.info("configuring client listeners", {{"listen-client-urls", config::url_texts(config_.listen_client_urls)}});
   const bool existed = wal::exists(options.env, config_.effective_wal_dir());
   config::log_settings(config_, existed, logger_);
+  ETCDPP_ASSIGN(tls_.clients, step("listener failed", load_client_tls(config_, options.env, logger_)));
   ETCDPP_TRY(step("listener failed", bind_listeners()));
   if (config_.memory_mlock) ETCDPP_TRY(lock_memory());
   const std::function<void()> on_removed = options.on_removed;
@@ -152,7 +157,7 @@ base::Result<> Server::Running::start(Options options) {
   const std::uint64_t seed = options.seed;
   base::Env& env = options.env;
   ETCDPP_TRY(open_member(options, !existed));
-  if (config_.feature_gates.initial_corrupt_check && existed && network_) ETCDPP_TRY(compare_with_others(*member_));
+  if (config_.feature_gates.initial_corrupt_check && existed && network_) ETCDPP_TRY(compare_with_others(*member_, tls_.peers));
   add_services(seed);
   if (!config_.wal_archive.empty()) archiver_ = std::make_unique<Archiver>(member_->basics(), member_->cluster(), member_->storage(), env);
   threads_ = std::make_unique<Threads>(*member_, io_, *watch_, readers_, archiver_.get());
@@ -182,10 +187,11 @@ base::Result<> Server::Running::open_member(Options& options, bool is_new) {
   }
   const config::Config& config = discovered_config_ ? *discovered_config_ : config_;
   if (!options.peers) {
-    network_ = std::make_unique<PeerNetwork>(config_, options.clock, logger_);
+    ETCDPP_ASSIGN(tls_.peers, step("listener failed", load_peer_tls(config, is_new && !discovery.srv.empty(), options.env, logger_)));
+    network_ = std::make_unique<PeerNetwork>(config_, tls_.peers, options.clock, logger_);
     ETCDPP_TRY(step("listener failed", network_->bind()));
     if (is_new) {
-      ETCDPP_ASSIGN(joining, step("discovery failed", ask_cluster(config, options.clock, logger_)));
+      ETCDPP_ASSIGN(joining, step("discovery failed", ask_cluster(config, tls_.peers, options.clock, logger_)));
     }
     if (joining) network_->add_members(joining->others);
   }
@@ -237,7 +243,7 @@ void Server::Running::add_services(std::uint64_t seed) {
   grpc_metrics_->slow_after = logger_.enabled(base::LogLevel::kDebug) ? base::Duration(-1) : config_.warning_unary_request_duration;
   grpc_metrics_->on_slow = [this](const net::SlowCall& call) { log_request(call, member_->clock(), logger_); };
   grpc_.set_observer(grpc_metrics_.get());
-  metrics_page_ = std::make_unique<MetricsPage>(basics, cluster, storage, *watch_, *grpc_metrics_, client_versions_, network_.get());
+  metrics_page_ = std::make_unique<MetricsPage>(basics, cluster, storage, *watch_, *grpc_metrics_, client_versions_, network_.get(), tls_);
   add_endpoints(http_, basics, cluster, storage, *metrics_page_, readers_);
   if (config_.enable_grpc_gateway) gateway_.add_to(http_);
   add_monitoring_endpoints(monitoring_, basics, cluster, storage, *metrics_page_, readers_);
@@ -270,8 +276,12 @@ void Server::Running::serve() {
   health_.set_serving(true);
   for (const auto& listener : listeners_) {
     listener->start();
-    logger_.info("serving client traffic insecurely; this is strongly discouraged!",
-                 {{"traffic", config_.listen_client_http_urls.empty() ? "grpc+http" : "grpc"}, {"address", listener->address()}});
+    const auto announce = [&](std::string_view message) {
+      logger_.info(message, {{"traffic", config_.listen_client_http_urls.empty() ? "grpc+http" : "grpc"}, {"address", listener->address()}});
+    };
+    const net::ListenerSecurity& security = listener->security();
+    if (!security.tls || security.plain_too) announce("serving client traffic insecurely; this is strongly discouraged!");
+    if (security.tls) announce("serving client traffic securely");
   }
   if (on_serving_) on_serving_();
 }

@@ -21,7 +21,7 @@ class Context {
  public:
   Context(Transport::Options given, net::IoThread& io, LocalMember& local)
       : options(std::move(given)), introduction(introduce(options)), thread(io), member(local), logger(*options.logger) {
-    client.emplace(io);
+    client.emplace(io, options.tls);
   }
 
   const Transport::Options options;

@@ -31,9 +31,14 @@ std::string_view host_name(std::string_view host) {
   return inner;
 }
 
+/// With TLS, the browser itself notices a name that does not belong to this member.
+bool allows_host(const net::HttpRequest& request, const config::Config& config) {
+  return request.tls != nullptr || allows(config.host_whitelist, host_name(request.header("host")));
+}
+
 std::optional<net::HttpResponse> judge(const net::HttpRequest& request, const config::Config& config, base::Logger& logger) {
   const std::string_view host = host_name(request.header("host"));
-  if (!allows(config.host_whitelist, host)) {
+  if (!allows_host(request, config)) {
     logger.warn("refused an HTTP request for a host that --host-whitelist does not contain", {{"host", std::string(host)}, {"remote", request.peer}});
     return net::HttpResponse::text(
         kMisdirectedRequest,
@@ -46,7 +51,7 @@ std::optional<net::HttpResponse> judge(const net::HttpRequest& request, const co
 }
 
 net::HttpHeaders headers_for(const net::HttpRequest& request, const config::Config& config) {
-  if (!allows(config.host_whitelist, host_name(request.header("host")))) return {};
+  if (!allows_host(request, config)) return {};
   const std::string_view origin = allows(config.cors, "*") ? "*" : request.header("origin");
   if (!allows(config.cors, origin)) return {};
   return {{"Access-Control-Allow-Headers", "accept, content-type, authorization"},

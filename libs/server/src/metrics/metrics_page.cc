@@ -7,6 +7,7 @@
 #include "../network/peer_network.h"
 #include "../rpc/watch_service.h"
 #include "../small_buckets.h"
+#include "../tls/member_tls.h"
 #include "peer_metrics.h"
 #include "process_stats.h"
 
@@ -38,6 +39,7 @@ std::string MetricsPage::text() const {
   grpc_.collect(families, basics_.config.metrics == "extensive");
   versions_.collect(families);
   if (network_) collect_peers(cluster_.state().member_id, network_->numbers(), families);
+  tls_.collect(families);
   collect_process(families);
   for (const std::string_view name : kZeroCounters) families.counter(name, "Always 0 in this server.", 0);
   for (const std::string_view name : kZeroGauges) families.gauge(name, "Always 0 in this server.", 0);

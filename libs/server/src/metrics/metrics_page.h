@@ -13,6 +13,7 @@ namespace etcdpp::server {
 
 class PeerNetwork;
 class WatchService;
+struct MemberTls;
 
 /// The response to GET /metrics: all counters, and the numbers that are computed now, with etcd's names.
 ///
@@ -20,8 +21,8 @@ class WatchService;
 class MetricsPage {
  public:
   MetricsPage(const Basics& basics, const Cluster& cluster, const Storage& storage, const WatchService& watch, const GrpcMetrics& grpc,
-              const ClientVersions& versions, const PeerNetwork* network)
-      : basics_(basics), cluster_(cluster), storage_(storage), watch_(watch), grpc_(grpc), versions_(versions), network_(network) {}
+              const ClientVersions& versions, const PeerNetwork* network, const MemberTls& tls)
+      : basics_(basics), cluster_(cluster), storage_(storage), watch_(watch), grpc_(grpc), versions_(versions), network_(network), tls_(tls) {}
 
   std::string text() const;
 
@@ -39,6 +40,7 @@ class MetricsPage {
   const GrpcMetrics& grpc_;
   const ClientVersions& versions_;
   const PeerNetwork* const network_;  // null if there is none
+  const MemberTls& tls_;
 };
 
 }  // namespace etcdpp::server

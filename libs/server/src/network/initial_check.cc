@@ -11,11 +11,11 @@
 
 namespace etcdpp::server {
 
-base::Result<> compare_with_others(Member& member) {
+base::Result<> compare_with_others(Member& member, std::shared_ptr<net::Tls> tls) {
   const auto facts = member.facts();
   base::Logger& log = member.basics().logger;
   ETCDPP_ASSIGN(const mvcc::KeyValueHash own, mvcc::HashKv(member.views(), 0).run());
-  Questions questions(member.clock());
+  Questions questions(member.clock(), std::move(tls));
   for (const auto& [id, record] : facts->membership.members()) {
     if (id == member.state().member_id) continue;
     const auto answer = questions.ask(record.peer_urls, hash_question(own.revision), member.config().request_timeout());

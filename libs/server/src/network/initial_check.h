@@ -1,6 +1,9 @@
 #pragma once
 
+#include <memory>
+
 #include <etcdpp/base/result.h>
+#include <etcdpp/net/tls.h>
 
 #include "../member.h"
 
@@ -10,6 +13,6 @@ namespace etcdpp::server {
 /// they differ, the member must not start. Members that do not answer, or are at another revision, are only mentioned in the log.
 ///
 /// Threads: it waits for the network.
-base::Result<> compare_with_others(Member& member);
+base::Result<> compare_with_others(Member& member, std::shared_ptr<net::Tls> tls);
 
 }  // namespace etcdpp::server

@@ -84,7 +84,7 @@ class PeerClient::Question final : private net::HttpClientHandler, private net::
   std::unique_ptr<net::HttpClientCall> call_;  // null while the request waits in line
 };
 
-PeerClient::PeerClient(net::IoThread& thread) : thread_(thread), client_(std::in_place, thread) {}
+PeerClient::PeerClient(net::IoThread& thread, std::shared_ptr<net::Tls> tls) : thread_(thread), client_(std::in_place, thread, std::move(tls)) {}
 PeerClient::~PeerClient() = default;
 
 void PeerClient::ask(std::vector<std::string> urls, net::OutgoingRequest request, base::Duration patience, Done<PeerAnswer> done) {

@@ -36,7 +36,8 @@ class PeerClient {
   static constexpr std::size_t kMostBytes = 64u << 20;
   static constexpr std::size_t kMostAtOnce = 128;
 
-  explicit PeerClient(net::IoThread& thread);
+  /// Without `tls`, https and unixs URLs cannot be reached.
+  PeerClient(net::IoThread& thread, std::shared_ptr<net::Tls> tls);
   /// stop() must have been called if the thread still runs.
   ~PeerClient();
 

@@ -13,6 +13,7 @@
 
 #include "../errc.h"
 #include "../member.h"
+#include "../tls/ports.h"
 
 namespace etcdpp::server {
 
@@ -64,13 +65,13 @@ class Arriving final : public transport::IncomingSnapshot {
 
 }  // namespace
 
-PeerNetwork::PeerNetwork(const config::Config& config, const base::Clock& clock, base::Logger& logger)
-    : config_(config), clock_(clock), logger_(logger), io_(1, clock, "peers"), client_(io_[0]) {}
+PeerNetwork::PeerNetwork(const config::Config& config, std::shared_ptr<net::Tls> tls, const base::Clock& clock, base::Logger& logger)
+    : config_(config), clock_(clock), logger_(logger), tls_(std::move(tls)), io_(1, clock, "peers"), client_(io_[0], tls_) {}
 
 base::Result<> PeerNetwork::bind() {
   logger_.info("configuring peer listeners", {{"listen-peer-urls", config::url_texts(config_.listen_peer_urls)}});
-  for (const config::Url& url : config_.listen_peer_urls) {
-    ETCDPP_ASSIGN(auto listener, net::Listener::open(url.text(), io_, {nullptr, &http_}, transport::Transport::listener_limits(), logger_));
+  for (const Port& port : ports_of(config_.listen_peer_urls, tls_, !config_.peer_tls.skip_client_san_verification)) {
+    ETCDPP_ASSIGN(auto listener, net::Listener::open(port.url, io_, {nullptr, &http_}, transport::Transport::listener_limits(), logger_, port.security));
     listeners_.push_back(std::move(listener));
   }
   return {};
@@ -84,7 +85,8 @@ void PeerNetwork::start(Member& member, const KeyHasher& hasher, Events events) 
                                                    .version = std::string(config::kEtcdVersion),
                                                    .peer_urls = config::url_texts(config_.initial_advertise_peer_urls),
                                                    .election_timeout = config_.election_timeout,
-                                                   .logger = &logger_},
+                                                   .logger = &logger_,
+                                                   .tls = tls_},
                      io_[0], static_cast<transport::LocalMember&>(*this));
   transfers_.emplace(member.basics(), member.storage(), *transport_);
   succession_.emplace(member, io_[0], events_.run);

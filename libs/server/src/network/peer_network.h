@@ -34,7 +34,7 @@ using PeerAnswers = std::map<raft::NodeId, PeerAnswer>;
 
 /// The other members of the cluster, over sockets: it listens at --listen-peer-urls, and connects to theirs.
 ///
-///     PeerNetwork network(config, clock, logger);
+///     PeerNetwork network(config, tls, clock, logger);
 ///     ETCDPP_TRY(network.bind());
 ///     … Member::open({.peers = &network, …}) …
 ///     add_peer_endpoints(network.http(), …);
@@ -47,7 +47,7 @@ using PeerAnswers = std::map<raft::NodeId, PeerAnswer>;
 /// start() and after stop(); they do nothing then.
 class PeerNetwork final : public Peers, private transport::LocalMember {
  public:
-  PeerNetwork(const config::Config& config, const base::Clock& clock, base::Logger& logger);
+  PeerNetwork(const config::Config& config, std::shared_ptr<net::Tls> tls, const base::Clock& clock, base::Logger& logger);
   PeerNetwork(const PeerNetwork&) = delete;
   PeerNetwork& operator=(const PeerNetwork&) = delete;
   ~PeerNetwork() override { stop(); }
@@ -105,6 +105,7 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   const config::Config& config_;
   const base::Clock& clock_;
   base::Logger& logger_;
+  const std::shared_ptr<net::Tls> tls_;
   net::HttpServer http_;
   net::IoThreads io_;
   PeerClient client_;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <future>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,7 +17,7 @@ namespace etcdpp::server {
 /// Threads: one owner.
 class Questions {
  public:
-  explicit Questions(const base::Clock& clock) : threads_(1, clock, "start"), client_(threads_[0]) { threads_.start(); }
+  Questions(const base::Clock& clock, std::shared_ptr<net::Tls> tls) : threads_(1, clock, "start"), client_(threads_[0], std::move(tls)) { threads_.start(); }
   Questions(const Questions&) = delete;
   Questions& operator=(const Questions&) = delete;
   ~Questions() {

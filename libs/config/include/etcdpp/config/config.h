@@ -56,6 +56,7 @@ struct Discovery {
   std::string fallback = "exit";
   std::string srv;
   std::string srv_name;
+  std::string server_name;  ///< only a configuration file can set it
 };
 
 /// All settings of etcd 3.7's command line, environment and configuration file, with their defaults.

@@ -9,7 +9,7 @@
 namespace etcdpp::config {
 
 /// Returns kNotSupportedYet for a setting that etcdpp does not support yet and cannot safely ignore. The context names
-/// the flag and its value, or the URL that needs TLS. Settings for a new cluster (its members, discovery) are checked
+/// the flag and its value. Settings for a new cluster (its members, discovery) are checked
 /// when the cluster is created, because a member that has a log ignores them.
 base::Result<> check_supported(const Config& config);
 

@@ -10,6 +10,7 @@
 #include <etcdpp/net/http1.h>
 #include <etcdpp/net/io_thread.h>
 #include <etcdpp/net/limits.h>
+#include <etcdpp/net/tls.h>
 #include <etcdpp/raft/types.h>
 #include <etcdpp/transport/database_form.h>
 #include <etcdpp/transport/local_member.h>
@@ -60,6 +61,8 @@ class Transport {
     std::vector<std::string> peer_urls{};
     base::Duration election_timeout = std::chrono::seconds(1);
     base::Logger* logger = &base::null_logger();
+    /// For peers with https and unixs URLs. Null: they cannot be reached.
+    std::shared_ptr<net::Tls> tls{};
   };
 
   Transport(Options options, net::IoThread& thread, LocalMember& member);
