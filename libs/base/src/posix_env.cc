@@ -136,6 +136,21 @@ class PosixFile final : public File {
   int fd_;
 };
 
+/// A directory that may not be listed cannot be opened. A file without a name in it leads to its file system.
+Result<> sync_unlistable(const std::string& path) {
+  const int fd = ::open(path.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+  if (fd < 0) {
+    // If this process may not write there either, it has changed no name in it.
+    if (errno != EACCES && errno != EROFS) ::sync();
+    return {};
+  }
+  const int rc = ::syncfs(fd);
+  const int saved = errno;
+  ::close(fd);
+  if (rc != 0) return errno_error(saved, path + ": syncfs");
+  return {};
+}
+
 class PosixEnv final : public Env {
  public:
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode, unsigned permissions) override {
@@ -221,7 +236,7 @@ class PosixEnv final : public Env {
 
   Result<> sync_directory(const std::string& path) override {
     const int fd = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) return errno_error(errno, path);
+    if (fd < 0) return errno == EACCES ? sync_unlistable(path) : errno_error(errno, path);
     const int rc = ::fsync(fd);
     const int saved = errno;
     ::close(fd);
