@@ -49,6 +49,17 @@ class Line {
     while ((number /= 10) != 0);
     return *this << at;
   }
+  /// Adds a path as a shell reads it. base::shell_word() would allocate.
+  Line& quoted(const char* path) {
+    if (*path == '-') *this << "./";
+    if (path[std::strspn(path, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789%+,-./:=@_")] == '\0') return *this << path;
+    *this << "'";
+    for (; *path; ++path) {
+      const char one[] = {*path, '\0'};
+      *this << (*path == '\'' ? "'\\''" : one);
+    }
+    return *this << "'";
+  }
   std::string_view view() const { return {text_, used_}; }
   void write_out() {
     text_[used_] = '\n';
@@ -56,7 +67,7 @@ class Line {
   }
 
  private:
-  char text_[kLongestPath + 512];
+  char text_[2 * kLongestPath + 512];
   std::size_t used_ = 0;
 };
 
@@ -68,8 +79,8 @@ void patience_is_over(int) {
 }
 
 [[noreturn]] void stop(const char* advice_about) {
-  line << "; the member stops. Check the file with: mvccdump verify " << advice_about
-       << ", and check the disk. Then rejoin the cluster or restore a snapshot";
+  line << "; the member stops. Check the file with `mvccdump verify ";
+  line.quoted(advice_about) << "`, and check the disk. Then rejoin the cluster or restore a snapshot";
   if (handler.tell) {
     ::signal(SIGALRM, patience_is_over);
     ::alarm(kPatienceSeconds);
@@ -125,7 +136,7 @@ void engine_assertion_failed(const char* what) {
   tell_alone();
   const char* path = EngineCall::current();
   line << (path ? path : "database") << ": LMDB found a damaged page (" << what << ")";
-  stop(path ? path : "<data-dir>");
+  stop(path ? path : "DATA-DIR");
 }
 
 MappedFile::MappedFile(const std::string& path, const char* base, std::uint64_t size, std::uint64_t page_size)

@@ -26,6 +26,13 @@ std::optional<std::uint64_t> index_of(std::string_view name) {
   return index;
 }
 
+/// A received database, complete or not, or its lock file. A copy that the operator has made has another name.
+bool belongs_to_received(std::string_view name) {
+  for (const std::string_view end : {"-lock", ".new"})
+    if (name.ends_with(end)) name.remove_suffix(end.size());
+  return index_of(name).has_value();
+}
+
 /// The names of all files in the directory of the database. Empty if there is no such directory.
 base::Result<std::vector<std::string>> names_in(base::Env& env, const DatabasePaths& paths) {
   if (!env.exists(paths.directory)) return std::vector<std::string>();
@@ -65,7 +72,7 @@ base::Result<std::size_t> remove_received(base::Env& env, const std::string& dat
   const std::string wanted = index ? received_file(*index) : std::string(kPrefix);
   std::size_t removed = 0;
   for (const std::string& name : names) {
-    if (!name.starts_with(wanted)) continue;
+    if (!name.starts_with(wanted) || !belongs_to_received(name)) continue;
     ETCDPP_TRY(base::remove_in_pieces(env, paths.directory + "/" + name));
     ++removed;
   }

@@ -5,6 +5,7 @@
 
 #include <etcdpp/base/failpoint.h>
 #include <etcdpp/base/human_bytes.h>
+#include <etcdpp/base/shell_command.h>
 #include <etcdpp/mvcc/errc.h>
 #include <etcdpp/raft/conf_change_codec.h>
 #include <etcdpp/raft/errc.h>
@@ -229,10 +230,10 @@ bool ApplyLoop::leaves_out(const raft::Entry& entry, const base::Error& why) {
   ports_.failure.report(
       "committed entry cannot be applied",
       base::Error(Errc::kMalformedEntry,
-                  fmt::format("{}. To see it, run `waldump --index {} {}`. If a newer release wrote it, start that release. Otherwise, start "
+                  fmt::format("{}. To see it, run `{}`. If a newer release wrote it, start that release. Otherwise, start "
                               "this member once with --force-skip-entry={}; it then continues without this entry. But if other members "
                               "have applied the entry, replace this member instead, because its data would differ from theirs",
-                              which, entry.index, ports_.wal_directory, entry.index)));
+                              which, base::ShellCommand("waldump").flag("--index", std::to_string(entry.index)).path(ports_.wal_directory).text(), entry.index)));
   return false;
 }
 

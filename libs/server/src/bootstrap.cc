@@ -7,7 +7,9 @@
 
 #include <etcdpp/backend/database_file.h>
 #include <etcdpp/backend/errc.h>
+#include <etcdpp/base/shell_command.h>
 #include <etcdpp/config/identity.h>
+#include <etcdpp/exchange/advice.h>
 #include <etcdpp/wal/layout.h>
 
 #include "errc.h"
@@ -81,24 +83,27 @@ base::Result<> read_flags(const BootstrapOptions& o, Bootstrapped& boot) {
   return {};
 }
 
+/// `what` says which database there is, and `source` is its path.
+base::Error without_log(const BootstrapOptions& o, const std::string& what, const std::string& source) {
+  const std::string urls = config::join_urls(o.config.initial_advertise_peer_urls);
+  // The other members of a cluster would not accept the new one, so it begins alone.
+  std::string alone;
+  for (const config::Url& url : o.config.initial_advertise_peer_urls) alone += (alone.empty() ? "" : ",") + o.config.name + "=" + url.text();
+  base::ShellCommand restore("etcdppctl");
+  restore.word("snapshot").word("restore").path("saved.db").flag("--data-dir", "restored.etcd").flag("--name", o.config.name);
+  restore.flag("--initial-cluster", alone).flag("--initial-advertise-peer-urls", urls);
+  return base::Error(Errc::kBadDataDirectory,
+                     fmt::format("{}, but there is no log in {}. If the log is elsewhere, name its directory with --wal-dir. If it is lost and other members still serve, "
+                                 "replace this one with `{}`. Otherwise, the database is enough: {} writes a snapshot of it, and `{}` makes the data directory of a new cluster from it",
+                                 what, o.config.effective_wal_dir(), base::ShellCommand("etcdppctl").word("member").word("replace").word(o.config.name).text(),
+                                 exchange::command_to_save(source), restore.text()));
+}
+
 /// Creates the files of a new cluster: an empty log with the ids, and an empty database.
 base::Result<Bootstrapped> begin_new(const BootstrapOptions& o, Bootstrapped boot) {
   ETCDPP_TRY(remove_empty_etcd_database(o));
-  if (const std::string theirs = o.config.snap_dir() + "/db"; o.env.exists(theirs))
-    return base::Error(Errc::kBadDataDirectory,
-                       fmt::format("{0} is a database of etcd, but there is no log in {1}. If the log is elsewhere, name its directory with "
-                                   "--wal-dir. If it is lost, the database is enough: `mvccdump export --bbolt saved.db --snapshot {0}` "
-                                   "writes a snapshot of it, and `etcdppctl snapshot restore saved.db --data-dir NEW` (with this member's --name, "
-                                   "--initial-cluster and --initial-advertise-peer-urls) makes a new data directory from it",
-                                   theirs, o.config.effective_wal_dir()));
-  const auto lost_log = [&o](const std::string& database) {
-    return base::Error(Errc::kBadDataDirectory,
-                       fmt::format("{0} has {1}, but there is no log in {2}. If the log is elsewhere, name its directory with --wal-dir. If it is lost, "
-                                   "the database is enough: `mvccdump export --bbolt saved.db --snapshot {0}` writes a snapshot of it, and `etcdppctl "
-                                   "snapshot restore saved.db --data-dir NEW` (with this member's --name, --initial-cluster and "
-                                   "--initial-advertise-peer-urls) makes a new data directory from it",
-                                   o.config.effective_data_dir(), database, o.config.effective_wal_dir()));
-  };
+  if (const std::string theirs = o.config.snap_dir() + "/db"; o.env.exists(theirs)) return without_log(o, theirs + " is a database of etcd", theirs);
+  const auto lost_log = [&o](const std::string& database) { return without_log(o, o.config.effective_data_dir() + " has " + database, o.config.effective_data_dir()); };
   auto opened = AppliedState::open(state_options(o, boot.cluster_id, boot.member_id));
   // The flags alone tell the ids here, and they may have changed since the log was lost.
   if (!opened && opened.error().code == backend::Errc::kOtherMember)
@@ -207,7 +212,9 @@ base::Result<Bootstrapped> restart(const BootstrapOptions& o) {
     return base::Error(Errc::kNotSupportedYet, "the data directory has authentication enabled");
   if (applied.membership.removed(boot.member_id))
     return base::Error(Errc::kRemovedMember, fmt::format("the data-dir used by this member must be removed ({}); to add this machine to the cluster again, run "
-                                                         "`etcdctl member add`, and start with --initial-cluster-state=existing", o.config.effective_data_dir()));
+                                                         "`{}`, and start with --initial-cluster-state=existing", o.config.effective_data_dir(),
+                                                         base::ShellCommand("etcdppctl").word("member").word("add").word(o.config.name)
+                                                             .flag("--peer-urls", config::join_urls(o.config.initial_advertise_peer_urls)).text()));
   if (!o.config.force_new_cluster) {
     ETCDPP_TRY(check_owner(o, applied.membership, boot.member_id));
     ETCDPP_TRY(may_start(std::ssize(applied.membership.conf_state().learners), o.config.max_learners));

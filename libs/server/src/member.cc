@@ -226,6 +226,13 @@ std::shared_ptr<AppliedState> Member::use(std::shared_ptr<AppliedState> state) {
   pace.log_is_slow = [this, log = LogPace()]() mutable { return log.is_slow(wal_loop_->present_sync()); };
   commits.set_copy_pace(std::move(pace));
   seen_compaction_ = it.store.compaction().finished_revision();
+  if (seen_compaction_ > 0)
+    options_.logger.info("restored last compact revision", {{"meta-bucket-name-key", "finishedCompactRev"}, {"restored-compact-revision", seen_compaction_}});
+  if (!it.store.compaction().idle()) {
+    metrics_->compactions.scheduled(it.store.compact_revision(), options_.clock.now());
+    options_.logger.info("resume scheduled compaction", {{"scheduled-compact-revision", it.store.compact_revision()}});
+    options_.logger.info("compact tree index", {{"revision", it.store.compact_revision()}});
+  }
   lessor_.use(it.lessor);
   disk_snapshot_index_ = it.opened_index();
   snapshot_in_progress_ = false;

@@ -31,7 +31,8 @@ struct OfflineMember {
     database.cluster_id = metadata.cluster_id;
     database.member_id = metadata.node_id;
     ETCDPP_ASSIGN(Takeover plan, examine_takeover(options, metadata, database));
-    if (!plan.import) return base::Error(Errc::kBadDataDirectory, theirs + " is empty: no etcd has ever run on it");
+    if (!plan.import) return base::Error(Errc::kBadDataDirectory, theirs + " is empty: no etcd has ever run on it" +
+                                                                      (options.env.exists(backend::database_path(config.data_dir)) ? ". " + config.data_dir + " is a data directory of etcdpp already" : ""));
     result = {.member_id = metadata.node_id, .cluster_id = metadata.cluster_id, .consistent_index = plan.import->facts().consistent_index};
     return plan;
   }

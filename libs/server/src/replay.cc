@@ -34,6 +34,8 @@ class Replay::State {
  public:
   explicit State(const Options& options) : options_(options) {
     config_.data_dir = options.directory;
+    // Compactions do not pause. Otherwise, the rows that are saved would depend on the speed of the machine.
+    config_.compaction_sleep_interval = -base::Duration(1);
     member_.member_id = member_.cluster_id = kReplayId;
   }
 
@@ -81,7 +83,10 @@ class Replay::State {
     for (bool did = true; did;) {
       did = loop_->step();
       did |= applied_->backend->freeze();
+      const std::int64_t compacted = applied_->store.compaction().finished_revision();
       ETCDPP_TRY(commit());
+      // The next compaction may be waiting.
+      did |= compacted != applied_->store.compaction().finished_revision();
     }
     ETCDPP_ASSIGN(const auto source, exchange::Export::begin(applied_->backend->database()));
     ETCDPP_ASSIGN(const auto file, bolt::FileWriter::create(options_.env, path));
@@ -124,7 +129,7 @@ class Replay::State {
     const std::string which = "entry " + std::to_string(entry.index);
     const auto why = failure_.error();
     if (why && why->code == Errc::kNotSupportedYet) return {Errc::kNotSupportedYet, which + " enables authentication, so only the revisions before it can be reached"};
-    return {Errc::kMalformedEntry, which + " cannot be applied; `waldump --index " + std::to_string(entry.index) + "` shows it, and only the revisions before it can be reached"};
+    return {Errc::kMalformedEntry, which + " cannot be applied; `waldump --index " + std::to_string(entry.index) + "` with the directory of its log shows it, and only the revisions before it can be reached"};
   }
 
   const Options options_;

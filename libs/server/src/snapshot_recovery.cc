@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <etcdpp/backend/received_database.h>
+#include <etcdpp/base/shell_command.h>
 #include <etcdpp/wal/errc.h>
 #include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/wal.h>
@@ -17,11 +18,20 @@ namespace etcdpp::server {
 
 namespace {
 
+/// etcdpp names such a file `tmp-<index>`, and etcd `tmp<number>`.
+bool is_body(std::string_view name) {
+  if (!name.starts_with(kBodyPrefix)) return false;
+  name.remove_prefix(kBodyPrefix.size());
+  constexpr std::size_t kIndexDigits = 16;
+  if (name.starts_with('-')) return name.size() == 1 + kIndexDigits && name.find_first_not_of("0123456789abcdef", 1) == std::string_view::npos;
+  return !name.empty() && name.find_first_not_of("0123456789") == std::string_view::npos;
+}
+
 base::Result<> remove_bodies(const config::Config& config, base::Env& env, base::Logger& logger) {
   const std::string directory = config.snap_dir();
   ETCDPP_ASSIGN(const auto names, env.list(directory));
   for (const std::string& name : names) {
-    if (!name.starts_with(kBodyPrefix)) continue;
+    if (!is_body(name)) continue;
     ETCDPP_TRY(env.remove(directory + "/" + name));
     logger.info("removed a snapshot that had not arrived completely", {{"path", directory + "/" + name}});
   }
@@ -62,8 +72,9 @@ base::Error explain_gap(const config::Config& config, base::Env& env, std::uint6
   const std::string own = wal::own_directory(config.effective_data_dir());
   return base::Error(Errc::kBadDataDirectory,
                      fmt::format("the log in {} continues after index {}, but the database in {} has applied only index {}, and {}/{} is missing: it is "
-                                 "the database that another member had sent. Put this file back, or replace this member with `etcdppctl member replace` ({})",
-                                 config.effective_wal_dir(), newest->index, own, consistent_index, own, backend::received_file(newest->index), error.message()));
+                                 "the database that another member had sent. Put this file back, or replace this member with `{}` ({})",
+                                 config.effective_wal_dir(), newest->index, own, consistent_index, own, backend::received_file(newest->index),
+                                 base::ShellCommand("etcdppctl").word("member").word("replace").word(config.name).text(), error.message()));
 }
 
 }  // namespace etcdpp::server

@@ -11,10 +11,13 @@
 #include <etcdpp/backend/fresh_database.h>
 #include <etcdpp/base/failpoint.h>
 #include <etcdpp/base/human_bytes.h>
+#include <etcdpp/base/shell_command.h>
 #include <etcdpp/bolt/errc.h>
 #include <etcdpp/config/duration.h>
+#include <etcdpp/exchange/advice.h>
 #include <etcdpp/exchange/errc.h>
 #include <etcdpp/exchange/import.h>
+#include <etcdpp/wal/has_entry.h>
 #include <etcdpp/wal/layout.h>
 
 #include <etcdserverpb/raft_internal.pb.h>
@@ -146,10 +149,19 @@ base::Result<> convert(const BootstrapOptions& o, exchange::Import& import, cons
   return {};
 }
 
+/// `first`, or if something has that name, `<first>.2`, `<first>.3`, and so on.
+std::string name_for_keeping(base::Env& env, const std::string& first) {
+  std::string name = first;
+  for (unsigned n = 2; env.exists(name); ++n) name = fmt::format("{}.{}", first, n);
+  return name;
+}
+
+/// The command that takes a database out of use.
+std::string move_away(base::Env& env, const std::string& path) { return "`" + base::ShellCommand("mv").path(path).path(name_for_keeping(env, path + ".unused")).text() + "`"; }
+
 /// Keeps etcd's file, with its index in the name.
 base::Result<> set_aside(const BootstrapOptions& o, const std::string& from, std::uint64_t index) {
-  std::string kept = fmt::format("{}.etcd-{:016x}", from, index);
-  for (unsigned n = 2; o.env.exists(kept); ++n) kept = fmt::format("{}.etcd-{:016x}.{}", from, index, n);
+  const std::string kept = name_for_keeping(o.env, fmt::format("{}.etcd-{:016x}", from, index));
   ETCDPP_FAILPOINT("takeoverBeforeRename");
   ETCDPP_TRY(o.env.rename(from, kept));
   ETCDPP_TRY(o.env.sync_directory(o.config.snap_dir()));
@@ -162,7 +174,24 @@ base::Result<> set_aside(const BootstrapOptions& o, const std::string& from, std
 /// damaged.
 base::Error unreadable(const std::string& database, const base::Error& error) {
   if (error.code.category() == std::generic_category() || error.code.category() == std::system_category()) return error;
-  return refused(database, error.message() + "; run `mvccdump verify` to see the damage, and `mvccdump salvage` to rescue the rows");
+  return refused(database, error.message() + "; " + exchange::advice_on_damage(database));
+}
+
+/// etcd's file cannot be opened. If there is a database of etcdpp, the member may not need it.
+base::Error cannot_open(const BootstrapOptions& o, const std::string& database, const base::Error& error) {
+  base::Error why = unreadable(database, error);
+  if (why.code == Errc::kBadDataDirectory && o.env.exists(backend::database_path(o.config.effective_data_dir())))
+    why.context += ". To continue with the database of etcdpp, which is also here, run " + move_away(o.env, database);
+  return why;
+}
+
+/// Somebody has started etcd on a directory of etcdpp, and it has run. This says which database counts.
+base::Error two_databases(const BootstrapOptions& o, const std::string& theirs, const exchange::EtcdFacts& facts, const std::string& ours, const DatabasePosition& own) {
+  const std::string both = fmt::format("there is also {}, with another index: it has entry {}, and etcd's has entry {}. ", ours, own.index, facts.consistent_index);
+  // An etcd that was not told where the log is has begun a cluster of its own.
+  if (facts.consistent_index > own.index && wal::has_entry(o.env, o.config.effective_wal_dir(), facts.consistent_index, facts.term))
+    return refused(theirs, both + "etcd has continued this member's log, so its database is the newer one. To take it over, run " + move_away(o.env, ours) + ", and start again");
+  return refused(theirs, both + "etcd has not continued this member's log, so its database lacks data. Run " + move_away(o.env, theirs) + ", and start again");
 }
 
 }  // namespace
@@ -190,13 +219,14 @@ base::Result<> remove_empty_etcd_database(const BootstrapOptions& o) {
   file.reset();
   if (size != 0) {
     const auto import = exchange::Import::open(o.env, path);
-    if (!import) return unreadable(path, import.error());
+    if (!import) return cannot_open(o, path, import.error());
     if (!(*import)->facts().empty()) return {};
   }
-  ETCDPP_TRY(o.env.remove(path));
+  const std::string kept = name_for_keeping(o.env, path + ".empty");
+  ETCDPP_TRY(o.env.rename_to_new(path, kept));
   ETCDPP_TRY(o.env.sync_directory(o.config.snap_dir()));
-  o.logger.warn("removed an empty database of etcd: somebody started `etcd` on this directory, and it failed; make sure that its service is disabled",
-                {{"path", path}});
+  o.logger.warn("set aside an empty database of etcd: somebody started `etcd` on this directory, and it failed; make sure that its service is disabled",
+                {{"path", path}, {"kept-as", kept}});
   return {};
 }
 
@@ -206,7 +236,7 @@ base::Result<Takeover> examine_takeover(const BootstrapOptions& o, const wal::Me
   if (!o.env.exists(from)) return plan;
   ETCDPP_ASSIGN(plan.lock, lock_log(o, from));
   auto import = exchange::Import::open(o.env, from);
-  if (!import) return unreadable(from, import.error());
+  if (!import) return cannot_open(o, from, import.error());
   if ((*import)->facts().empty()) return plan;
   plan.import = std::move(*import);
   const exchange::EtcdFacts& facts = plan.import->facts();
@@ -217,9 +247,7 @@ base::Result<Takeover> examine_takeover(const BootstrapOptions& o, const wal::Me
     // An interrupted takeover has created this database.
     plan.copied_before = own.index == facts.consistent_index && own.term == facts.term;
     if (plan.copied_before) return plan;
-    if (own.index != 0)
-      return refused(from, fmt::format("there is also {}, with another index. Keep the one that was written last: to continue with the data of etcdpp, move {} away; "
-                                       "to take over what etcd has written since, move {} away", ours, from, wal::own_directory(database.data_dir)));
+    if (own.index != 0) return two_databases(o, from, facts, ours, own);
     // The database of etcdpp has never applied an entry. It comes from a start that was refused.
     plan.useless = ours;
   }

@@ -48,7 +48,7 @@ base::Error explain_bad_database(const std::string& database, const base::Error&
 /// database of etcdpp.
 base::Result<> take_over_etcd(const BootstrapOptions& options, const wal::Metadata& metadata, const backend::Options& database);
 
-/// Removes member/snap/db if no etcd has ever run on it. If an `etcd` is started on this directory by mistake, for
+/// Renames member/snap/db to db.empty if no etcd has ever run on it. If an `etcd` is started on this directory by mistake, for
 /// example by a unit that is still enabled, it fails and leaves such a file.
 base::Result<> remove_empty_etcd_database(const BootstrapOptions& options);
 

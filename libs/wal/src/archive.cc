@@ -64,6 +64,7 @@ class IndexWatch {
     }
   }
   std::uint64_t needed() const { return needed_; }
+  std::uint64_t last() const { return last_; }
 
  private:
   std::uint64_t last_;
@@ -119,6 +120,7 @@ base::Result<SegmentFacts> read_segment(base::Env& env, const std::string& path,
   if (records == 0) return base::Error(Errc::kUnexpectedEof, path + " has no record");
   facts.last_checksum = reader.crc();
   facts.needed_database = indices.needed();
+  facts.last_index = indices.last();
   return facts;
 }
 

@@ -9,6 +9,7 @@ base::Result<ResponseMessage> apply_compaction(ApplyState& state, const etcdserv
   // returns another compact revision than afterwards. So this does not wait for the next regular commit.
   state.backend.request_commit([](const auto&) {});
   state.metrics.compactions.scheduled(request.revision(), state.clock.now());
+  state.logger.info("compact tree index", {{"revision", request.revision()}});
   auto response = std::make_unique<etcdserverpb::CompactionResponse>();
   response->mutable_header()->set_revision(state.store.revision());
   return ResponseMessage(std::move(response));

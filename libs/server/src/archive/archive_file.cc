@@ -1,6 +1,5 @@
 #include "archive_file.h"
 
-#include <filesystem>
 #include <utility>
 
 namespace etcdpp::server {
@@ -11,14 +10,9 @@ constexpr std::size_t kArchivePiece = 1u << 20;
 
 }  // namespace
 
-base::Result<std::unique_ptr<ArchiveFile>> ArchiveFile::create(base::Env& env, const std::string& path, ArchivePace pace) {
-  std::unique_ptr<ArchiveFile> out(new ArchiveFile(env, path, std::move(pace)));
-  ETCDPP_ASSIGN(out->file_, env.open(out->temporary_, base::OpenMode::kCreateTruncate, 0600));
-  return out;
-}
-
-ArchiveFile::~ArchiveFile() {
-  if (!published_ && file_) static_cast<void>(env_.remove(temporary_));
+base::Result<std::unique_ptr<ArchiveFile>> ArchiveFile::create(Chapter& chapter, const std::string& name, ArchivePace pace) {
+  ETCDPP_ASSIGN(base::TemporaryFile file, chapter.begin_file(name));
+  return std::unique_ptr<ArchiveFile>(new ArchiveFile(chapter.path(name), std::move(file), std::move(pace)));
 }
 
 base::Result<> ArchiveFile::add(base::BytesView bytes) {
@@ -26,8 +20,8 @@ base::Result<> ArchiveFile::add(base::BytesView bytes) {
   return gathered_.size() >= kArchivePiece ? flush() : base::Result<>{};
 }
 
-base::Result<> ArchiveFile::add_file(const std::string& path) {
-  ETCDPP_ASSIGN(const auto source, env_.open(path, base::OpenMode::kReadOnly));
+base::Result<> ArchiveFile::add_file(base::Env& env, const std::string& path) {
+  ETCDPP_ASSIGN(const auto source, env.open(path, base::OpenMode::kReadOnly));
   base::Bytes piece(kArchivePiece, '\0');
   for (std::uint64_t at = 0;;) {
     ETCDPP_ASSIGN(const std::size_t got, source->read_at(at, piece.data(), piece.size()));
@@ -40,8 +34,8 @@ base::Result<> ArchiveFile::add_file(const std::string& path) {
 base::Result<> ArchiveFile::flush() {
   if (gathered_.empty()) return {};
   ETCDPP_TRY(pace_());
-  ETCDPP_TRY(file_->write_at(written_, gathered_));
-  ETCDPP_TRY(file_->sync_data());
+  ETCDPP_TRY(file_.file().write_at(written_, gathered_));
+  ETCDPP_TRY(file_.file().sync_data());
   written_ += gathered_.size();
   gathered_.clear();
   return {};
@@ -49,13 +43,9 @@ base::Result<> ArchiveFile::flush() {
 
 base::Result<> ArchiveFile::finish() {
   ETCDPP_TRY(flush());
-  return file_->sync_all();
+  return file_.file().sync_all();
 }
 
-base::Result<> ArchiveFile::publish() {
-  ETCDPP_TRY(env_.rename(temporary_, path_));
-  published_ = true;
-  return env_.sync_directory(std::filesystem::path(path_).parent_path().string());
-}
+base::Result<> ArchiveFile::publish() { return file_.publish(path_); }
 
 }  // namespace etcdpp::server

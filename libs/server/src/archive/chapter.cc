@@ -2,19 +2,27 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <sstream>
 #include <vector>
 
 namespace etcdpp::server {
 
 namespace {
 
-/// Its contents do not matter.
+/// It has the names of the unfinished files, one on each line.
 constexpr const char* kChapterLock = "lock";
+constexpr std::size_t kLongestChapterLock = 1024;
+
+/// Whether two moments can belong to one history. An entry raises the revision by at most 1.
+bool can_follow_each_other(const wal::Moment& a, const wal::Moment& b) {
+  if (b.index < a.index) return can_follow_each_other(b, a);
+  return a.revision <= b.revision && static_cast<std::uint64_t>(b.revision - a.revision) <= b.index - a.index;
+}
 
 }  // namespace
 
 base::Result<std::unique_ptr<Chapter>> Chapter::open(base::Env& env, const std::string& archive, const std::string& log_directory, const wal::Metadata& owner,
-                                                     std::uint64_t applied_index) {
+                                                     const Progress& progress) {
   ETCDPP_TRY(env.make_directories(archive));
   wal::ChapterId id{owner.cluster_id, owner.node_id, 0};
   ETCDPP_ASSIGN(const auto names, env.list(archive));
@@ -25,8 +33,9 @@ base::Result<std::unique_ptr<Chapter>> Chapter::open(base::Env& env, const std::
     auto present = at(id);
     ETCDPP_ASSIGN(const bool locked, present->lock());
     if (locked) {
+      ETCDPP_TRY(present->remove_unfinished_files());
       ETCDPP_TRY(present->read());
-      ETCDPP_ASSIGN(const bool continues, present->continues(log_directory, applied_index));
+      ETCDPP_ASSIGN(const bool continues, present->continues(log_directory, progress));
       if (continues) return present;
     }
   }
@@ -48,13 +57,35 @@ base::Result<bool> Chapter::lock() {
   return locked.has_value();
 }
 
+base::Result<base::TemporaryFile> Chapter::begin_file(const std::string& name) {
+  std::string stem = name;
+  for (unsigned n = 1; env_.exists(path(stem + ".tmp")); ++n) stem = name + "." + std::to_string(n);
+  unfinished_.push_back(stem + ".tmp");
+  std::string lines;
+  for (const std::string& unfinished : unfinished_) lines += unfinished + "\n";
+  ETCDPP_TRY(lock_->write_at(0, lines));
+  return base::TemporaryFile::create(env_, path(stem), ".tmp");
+}
+
+base::Result<> Chapter::end_files() {
+  unfinished_.clear();
+  return lock_->truncate(0);
+}
+
+base::Result<> Chapter::remove_unfinished_files() {
+  std::string text(kLongestChapterLock, '\0');
+  ETCDPP_ASSIGN(const std::size_t size, lock_->read_at(0, text.data(), text.size()));
+  std::istringstream lines(text.substr(0, size));
+  for (std::string name; std::getline(lines, name);)
+    if (name.ends_with(".tmp") && name.find_first_not_of("0123456789abcdef-.wltmp") == std::string::npos && env_.exists(path(name))) ETCDPP_TRY(env_.remove(path(name)));
+  return end_files();
+}
+
 base::Result<> Chapter::read() {
   ETCDPP_ASSIGN(const auto names, env_.list(directory_));
   std::vector<std::pair<wal::SegmentId, std::uint64_t>> segments;
   for (const std::string& name : names) {
-    if (name.ends_with(".tmp")) {
-      ETCDPP_TRY(env_.remove(path(name)));
-    } else if (const auto database = wal::parse_archived_database_name(name)) {
+    if (const auto database = wal::parse_archived_database_name(name)) {
       // The names are sorted, so the last one is the newest.
       database_ = *database;
       ETCDPP_ASSIGN(database_size_, size_of(name));
@@ -66,7 +97,7 @@ base::Result<> Chapter::read() {
   for (const auto& [id, size] : segments)
     if (id.index > database_) bytes_since_database_ += size;
   if (env_.exists(path(wal::kMomentsFile)))
-    ETCDPP_TRY(wal::visit_moments(env_, path(wal::kMomentsFile), [this](const wal::Moment& moment) { last_moment_index_ = std::max(last_moment_index_, moment.index); }));
+    ETCDPP_TRY(wal::visit_moments(env_, path(wal::kMomentsFile), [this](const wal::Moment& moment) { if (moment.index > last_moment_.index) last_moment_ = moment; }));
   if (segments.empty()) return {};
   newest_ = segments.back().first;
   // A damaged copy does not tell how the log went on. The next segment then begins a new chapter.
@@ -80,10 +111,12 @@ base::Result<std::uint64_t> Chapter::size_of(const std::string& name) const {
   return file->size();
 }
 
-base::Result<bool> Chapter::continues(const std::string& log_directory, std::uint64_t applied_index) const {
-  // A member never applies fewer entries than before. If it does, it has begun again without its data.
-  if (last_moment_index_ > applied_index) return false;
-  if (!newest_) return true;
+base::Result<bool> Chapter::continues(const std::string& log_directory, const Progress& progress) const {
+  // A member never has fewer entries than before. If it does, it has begun again without its data.
+  if (last_moment_.index > progress.index) return false;
+  // Without a segment, no checksum tells whether the member has been restored since, with the same ids.
+  const wal::Moment& opened = progress.opened;
+  if (!newest_) return opened.index == 0 || (opened.index > database_ && (last_moment_.index == 0 || can_follow_each_other(last_moment_, opened)));
   ETCDPP_ASSIGN(const auto names, env_.list(log_directory));
   for (const std::string& name : names) {
     const auto id = wal::parse_segment_name(name);

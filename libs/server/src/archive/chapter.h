@@ -4,9 +4,11 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/result.h>
+#include <etcdpp/base/temporary.h>
 #include <etcdpp/wal/archive.h>
 
 namespace etcdpp::server {
@@ -17,10 +19,17 @@ namespace etcdpp::server {
 /// same archive. Threads: one owner. Errors: those of the system.
 class Chapter {
  public:
+  /// How far a member is.
+  struct Progress {
+    /// The last entry that it has, in its database or in its log.
+    std::uint64_t index = 0;
+    /// What its database had when the process started. The index is 0 if that does not matter any more.
+    wal::Moment opened{};
+  };
   /// Opens the newest chapter of this member if the log in `log_directory` continues it without a gap. Otherwise, it creates the next
-  /// chapter. `applied_index` is the last entry that the member has applied.
+  /// chapter.
   static base::Result<std::unique_ptr<Chapter>> open(base::Env& env, const std::string& archive, const std::string& log_directory, const wal::Metadata& owner,
-                                                     std::uint64_t applied_index);
+                                                     const Progress& progress);
 
   const std::string& directory() const { return directory_; }
   std::string path(const std::string& name) const { return directory_ + "/" + name; }
@@ -37,15 +46,24 @@ class Chapter {
   std::uint64_t bytes_since_database() const { return bytes_since_database_; }
   void add_database(std::uint64_t index, std::uint64_t size);
 
+  /// The index of the last moment that the chapter had when it was opened, or 0.
+  std::uint64_t last_moment_index() const { return last_moment_.index; }
   base::Result<> add_moments(std::string_view lines);
+
+  /// Creates the file that will be named `name`, under a name that nothing has. The lock file remembers that name, so that open()
+  /// can remove this file after a crash, and no other: the operator may keep anything in the archive.
+  base::Result<base::TemporaryFile> begin_file(const std::string& name);
+  /// Forgets the names, when the files have been published.
+  base::Result<> end_files();
 
  private:
   Chapter(base::Env& env, std::string directory) : env_(env), directory_(std::move(directory)) {}
   /// Returns false if another process has the chapter.
   base::Result<bool> lock();
+  base::Result<> remove_unfinished_files();
   base::Result<> read();
   base::Result<std::uint64_t> size_of(const std::string& name) const;
-  base::Result<bool> continues(const std::string& log_directory, std::uint64_t applied_index) const;
+  base::Result<bool> continues(const std::string& log_directory, const Progress& progress) const;
 
   base::Env& env_;
   const std::string directory_;
@@ -55,7 +73,9 @@ class Chapter {
   std::uint64_t database_ = 0;
   std::uint64_t database_size_ = 0;
   std::uint64_t bytes_since_database_ = 0;
-  std::uint64_t last_moment_index_ = 0;
+  wal::Moment last_moment_{};
+  /// The files that are being written: a segment, and the database that must come before it.
+  std::vector<std::string> unfinished_;
 };
 
 }  // namespace etcdpp::server

@@ -19,14 +19,28 @@ constexpr base::Duration kLongestArchivePause = std::chrono::seconds(16);
 /// While the archive fails, the log says so once in this time.
 constexpr base::Duration kTellFailureEach = std::chrono::minutes(1);
 
-/// The segments of a log that are complete: all but the newest.
-base::Result<std::vector<wal::SegmentId>> complete_segments(base::Env& env, const std::string& directory) {
+base::Result<std::vector<wal::SegmentId>> all_segments(base::Env& env, const std::string& directory) {
   ETCDPP_ASSIGN(const auto names, env.list(directory));
   std::vector<wal::SegmentId> ids;
   for (const std::string& name : names)
     if (const auto id = wal::parse_segment_name(name)) ids.push_back(*id);
+  return ids;
+}
+
+/// The segments of a log that are complete: all but the newest.
+base::Result<std::vector<wal::SegmentId>> complete_segments(base::Env& env, const std::string& directory) {
+  ETCDPP_ASSIGN(auto ids, all_segments(env, directory));
   if (!ids.empty()) ids.pop_back();
   return ids;
+}
+
+/// The member may be writing to the segment, so its last record may be incomplete for a moment.
+base::Result<wal::SegmentFacts> read_growing_segment(base::Env& env, const std::string& directory, const wal::SegmentId& id) {
+  constexpr int kAttempts = 3;
+  for (int attempt = 1;; ++attempt) {
+    auto facts = wal::read_segment(env, directory + "/" + wal::segment_name(id), id);
+    if (facts || attempt == kAttempts) return facts;
+  }
 }
 
 }  // namespace
@@ -69,18 +83,28 @@ void LogArchive::failed(const base::Error& why) {
 base::Result<> LogArchive::work() {
   if (!chapter_) ETCDPP_TRY(begin_chapter());
   ETCDPP_TRY(write_moments());
+  if (std::exchange(database_in_doubt_, false)) {
+    ETCDPP_TRY(write_database_if_needed());
+    ETCDPP_TRY(chapter_->end_files());
+  }
   while (true) {
     ETCDPP_ASSIGN(const auto ids, complete_segments(ports_.env, ports_.log_directory));
     const auto next = std::ranges::find_if(ids, [this](const wal::SegmentId& id) { return !chapter_->newest() || id.sequence > chapter_->newest()->sequence; });
     ports_.metrics.archive_waiting = static_cast<std::uint64_t>(ids.end() - next);
     if (next == ids.end()) return {};
     ETCDPP_TRY(copy_segment(*next));
+    ETCDPP_TRY(chapter_->end_files());
     ETCDPP_TRY(write_moments());
   }
 }
 
 base::Result<> LogArchive::begin_chapter() {
-  ETCDPP_ASSIGN(chapter_, Chapter::open(ports_.env, ports_.archive, ports_.log_directory, ports_.owner, ports_.applied_index()));
+  Chapter::Progress progress{.index = ports_.applied_index(), .opened = has_begun_ ? wal::Moment{} : ports_.opened};
+  // After a crash, the database is behind the log until the member has caught up.
+  if (const auto ids = all_segments(ports_.env, ports_.log_directory); !has_begun_ && ids && !ids->empty())
+    if (const auto newest = read_growing_segment(ports_.env, ports_.log_directory, ids->back())) progress.index = std::max(progress.index, newest->last_index);
+  ETCDPP_ASSIGN(chapter_, Chapter::open(ports_.env, ports_.archive, ports_.log_directory, ports_.owner, progress));
+  has_begun_ = database_in_doubt_ = true;
   if (chapter_->newest()) next_sequence_ = chapter_->newest()->sequence + 1;
   ports_.logger.info("archiving the log", {{"directory", chapter_->directory()}});
   return {};
@@ -94,7 +118,9 @@ base::Result<> LogArchive::write_moments() {
   }
   if (moments.empty()) return {};
   std::string lines;
-  for (const wal::Moment& moment : moments) lines += wal::moment_line(moment);
+  for (const wal::Moment& moment : moments)
+    // After a crash, the member passes through some states for the second time.
+    if (moment.index > chapter_->last_moment_index()) lines += wal::moment_line(moment);
   auto written = chapter_->add_moments(lines);
   if (!written) {
     const std::lock_guard lock(mutex_);
@@ -114,8 +140,8 @@ base::Result<> LogArchive::copy_segment(const wal::SegmentId& id) {
   }
   // Nothing in the log follows on the present chapter, so this begins the next one.
   if (!chapter_->is_followed_by(id, first_checksum)) ETCDPP_TRY(begin_chapter());
-  ETCDPP_ASSIGN(const auto copy, ArchiveFile::create(ports_.env, chapter_->path(name), ports_.pace));
-  ETCDPP_TRY(copy->add_file(from));
+  ETCDPP_ASSIGN(const auto copy, ArchiveFile::create(*chapter_, name, ports_.pace));
+  ETCDPP_TRY(copy->add_file(ports_.env, from));
   ETCDPP_TRY(copy->finish());
   // Only what can be read again gets a name.
   ETCDPP_ASSIGN(const wal::SegmentFacts facts, wal::read_segment(ports_.env, copy->temporary_path(), id));
@@ -131,15 +157,31 @@ base::Result<> LogArchive::copy_segment(const wal::SegmentId& id) {
   return {};
 }
 
+base::Result<> LogArchive::write_database_if_needed() {
+  ETCDPP_ASSIGN(const auto ids, all_segments(ports_.env, ports_.log_directory));
+  if (!chapter_->newest() && !ids.empty() && ids.front().index > chapter_->database() + 1) return write_database(ids.front().index - 1);
+  for (const wal::SegmentId& id : ids) {
+    if (id.sequence < read_before_ || (chapter_->newest() && id.sequence <= chapter_->newest()->sequence)) continue;
+    ETCDPP_TRY(ports_.pace());
+    const auto facts = read_growing_segment(ports_.env, ports_.log_directory, id);
+    // A database too many does no harm.
+    if (!facts) return write_database(0);
+    log_needs_ = std::max(log_needs_, facts->needed_database);
+    read_before_ = id.sequence;
+  }
+  return chapter_->database() < log_needs_ ? write_database(log_needs_) : base::Result<>();
+}
+
 base::Result<> LogArchive::write_database(std::uint64_t least) {
   ETCDPP_ASSIGN(const auto source, ports_.export_database());
   const std::uint64_t index = source->consistent_index();
   if (index < least)
     return base::Error(std::make_error_code(std::errc::resource_unavailable_try_again),
                        "the member has applied entry " + std::to_string(index) + ", and the archive needs a database with entry " + std::to_string(least));
+  if (index == chapter_->database()) return {};
   const auto pace = [this](std::size_t) { return ports_.pace(); };
   ETCDPP_TRY(source->measure(pace));
-  ETCDPP_ASSIGN(const auto file, ArchiveFile::create(ports_.env, chapter_->path(wal::archived_database_name(index)), ports_.pace));
+  ETCDPP_ASSIGN(const auto file, ArchiveFile::create(*chapter_, wal::archived_database_name(index), ports_.pace));
   ETCDPP_ASSIGN(const auto digest, source->write([&file](base::BytesView bytes) { return file->add(bytes); }, pace));
   ETCDPP_TRY(file->add(base::BytesView(reinterpret_cast<const char*>(digest.data()), digest.size())));
   ETCDPP_TRY(file->finish());

@@ -26,9 +26,10 @@ namespace etcdpp::server {
 /// Copies the log of a member into the directory of --wal-archive, with the moments and with databases from which a restore begins
 /// (docs/formats/archive.md, docs/operations/go-back.md).
 ///
-/// A segment is copied when the log has continued in the next one, which makes it complete. A database is written when the entries
-/// before a segment are missing, and when the log since the last one is larger than kLogPerDatabase and than that database. So a
-/// restore never applies much more than that, and databases never take more of the archive than the log.
+/// A segment is copied when the log has continued in the next one, which makes it complete. A database is written as soon as the log
+/// alone does not lead to the present state: when the archive begins for a member that was restored or has purged its log, and when the
+/// member has got a snapshot. Another one is written when the log since the last one is larger than kLogPerDatabase and than that
+/// database, so that a restore never applies much more than that.
 ///
 /// Nobody waits for the archive. An error is logged and counted, and everything is tried again after a pause. Meanwhile, the
 /// segments remain in the log, up to a limit (segments_to_keep()). If one is deleted before it was copied, the next one begins a new
@@ -50,6 +51,8 @@ class LogArchive {
     std::function<base::Result<std::unique_ptr<exchange::Export>>()> export_database;
     ArchivePace pace;
     std::uint64_t log_per_database = kLogPerDatabase;
+    /// The index and the revision of the database with which the member has started.
+    wal::Moment opened{};
   };
   static constexpr std::uint64_t kLogPerDatabase = 512u << 20;
   explicit LogArchive(Ports ports) : ports_(std::move(ports)) {}
@@ -57,6 +60,8 @@ class LogArchive {
   /// Remembers what the member has applied at this time, if that has changed. step() writes it. While the archive cannot be written,
   /// the moments of about a day stay in memory, and then every second one of them.
   void note(const wal::Moment& moment);
+  /// The member has got a snapshot, so the archive may need a database. Call it in the thread of step().
+  void note_snapshot() { database_in_doubt_ = true; }
   /// Does what is due: call it once per second.
   void step();
 
@@ -70,6 +75,8 @@ class LogArchive {
   base::Result<> work();
   base::Result<> write_moments();
   base::Result<> copy_segment(const wal::SegmentId& id);
+  /// Writes a database if the log that is not copied yet cannot be applied to what the chapter has.
+  base::Result<> write_database_if_needed();
   /// The new database has applied at least `least`.
   base::Result<> write_database(std::uint64_t least);
   base::Result<> begin_chapter();
@@ -86,6 +93,11 @@ class LogArchive {
 
   // Only step() uses these.
   std::unique_ptr<Chapter> chapter_;
+  bool has_begun_ = false;
+  bool database_in_doubt_ = false;
+  /// The segments before this sequence number have been read for `log_needs_`, the highest SegmentFacts::needed_database.
+  std::uint64_t read_before_ = 0;
+  std::uint64_t log_needs_ = 0;
   base::Duration pause_{};
   base::Instant next_try_{};
   base::Instant tell_again_{};

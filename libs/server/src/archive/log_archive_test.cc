@@ -136,6 +136,47 @@ TEST_CASE("archive: a full disk is counted, keeps segments in the log, and is fo
   f.check_copies(1);
 }
 
+TEST_CASE("archive: after a crash it removes its own unfinished file, and no other") {
+  ArchiveFixture f;
+  f.archive->step();
+  f.write(20);
+  const std::string theirs = f.chapter(1) + "/" + f.complete().front() + ".tmp";
+  f.env.plant(theirs, "precious");
+  f.env.on_call = [](test::FaultEnv::Call call, const std::string&) -> std::optional<std::errc> {
+    if (call != test::FaultEnv::Call::kRename && call != test::FaultEnv::Call::kRemove) return std::nullopt;
+    return std::errc::io_error;
+  };
+  f.archive->step();
+  f.env.on_call = {};
+  REQUIRE(f.archived(1).size() == 2);
+  f.archive = f.open();
+  f.archive->step();
+  CHECK(f.env.contents(theirs) == "precious");
+  REQUIRE(f.env.remove(theirs));
+  CHECK(f.archived(1) == f.complete());
+}
+
+TEST_CASE("archive: it asks for a database at its first step if the log is purged") {
+  ArchiveFixture f;
+  f.write(20);
+  for (const std::string& name : f.complete()) REQUIRE(f.env.remove(kArchivedLog + "/" + name));
+  f.archive->step();
+  CHECK(f.metrics.archive_failures.value() == 1);  // this fixture has none
+}
+
+TEST_CASE("archive: a member that applies its log again after a crash stays in its chapter") {
+  ArchiveFixture f;
+  f.write(2);
+  f.archive->note({1'709'210'096'000, 2, 3});
+  f.archive->step();
+  f.index = 1;
+  f.archive = f.open();
+  f.archive->note({1'709'210'097'000, 1, 2});
+  f.archive->step();
+  CHECK_FALSE(f.env.exists(f.chapter(2)));
+  CHECK(f.env.contents(f.chapter(1) + "/moments") == "2024-02-29T12:34:56.000Z 2 3\n");
+}
+
 TEST_CASE("archive: the log does not fill its disk while the archive fails") {
   ArchiveFixture f;
   f.write(200);

@@ -19,7 +19,8 @@ class CompactionTimes {
     std::lock_guard lock(mutex_);
     open_.emplace_back(revision, now);
   }
-  /// The time since the compaction to `revision` was applied. It is empty if that was before this process started.
+  /// The time since the compaction to `revision` was applied. For one that was resumed, it is the time since then. It is
+  /// empty if scheduled() was not called for it.
   std::optional<base::Duration> finished(std::int64_t revision, base::Instant now) {
     std::lock_guard lock(mutex_);
     std::optional<base::Duration> took;

@@ -43,6 +43,8 @@ struct SegmentFacts {
   /// If the log lacks some entries because a snapshot has replaced them, the segment can be replayed only onto a
   /// database that has applied the entry with this index. The index is 0 if no entry is missing.
   std::uint64_t needed_database = 0;
+  /// The index at which the log ends with this segment.
+  std::uint64_t last_index = 0;
 };
 /// Reads a whole segment. `path` may have any name; `id` holds the two numbers from the segment's original name.
 /// Errors: kCrcMismatch, kBadRecord and kUnexpectedEof if the segment is damaged or incomplete, and those of the system.
