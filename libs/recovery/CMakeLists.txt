@@ -1,7 +1,7 @@
 etcdpp_add_library(recovery
   SOURCES src/chain.cc src/choice.cc src/disputes.cc src/entries.cc src/errc.cc src/for_etcd.cc src/history.cc src/incoming_snapshot.cc src/member_directory.cc
     src/new_database.cc src/new_member.cc src/offline_defragment.cc src/restore.cc src/snapshot_file.cc src/staging.cc src/stopped_member.cc
-    src/storage_version.cc src/survey.cc src/ways.cc
+    src/storage_version.cc src/survey.cc src/ways.cc src/renamings.cc src/volumes.cc
   DEPS etcdpp::base etcdpp::backend etcdpp::bolt etcdpp::config etcdpp::inspect etcdpp::raft etcdpp::wal
   PRIVATE_DEPS etcdpp::exchange etcdpp::mvcc etcdpp::proto)
 

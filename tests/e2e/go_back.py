@@ -341,7 +341,7 @@ def archive_that_begins_late():
     check_equal("it has one database", len(glob.glob(f"{archive}/*/*.db")), 1)
     member.ctl("put", "/second", "behind the archive")
     _, told, err = restore(archive, directory, "--dry-run")
-    check_equal("it begins with its database", told.get("reachable"), [{"first": 23, "last": 24}])
+    check_equal("it begins with its database", told.get("reachable"), [{"first": 22, "last": 24}])
     code, _, err = restore(archive, directory, "--to-revision", "24", "--data-dir", at("late.etcd"))
     check("a revision behind the archive is restored from the log of the running member", code == 0, err)
     check("it has old and new keys", {"/shop/1", "/first", "/second"} <= {row["key"] for row in dump("export", at("late.etcd"))})

@@ -1,14 +1,18 @@
 #include <chrono>
 #include <ostream>
 
+#include <etcdpp/backend/database_file.h>
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/human_bytes.h>
 #include <etcdpp/base/progress_bar.h>
 #include <etcdpp/recovery/offline_defragment.h>
+#include <etcdpp/wal/layout.h>
 
 #include "command.h"
+#include "etcdutl_log.h"
 #include "file_owner.h"
 #include "go_text.h"
+#include "offline_failure.h"
 #include "session.h"
 
 namespace etcdpp::ctl {
@@ -18,6 +22,11 @@ namespace {
 Outcome<> run_offline(Session& session) {
   const std::string& data_dir = session.flags.text("data-dir");
   if (data_dir.empty()) return fail(kError, "required flag(s) \"data-dir\" not set\n" + usage_text(session.program, session.found));
+  const std::string own = backend::database_path(data_dir), database = base::posix_env().exists(own) ? own : wal::snap_directory(data_dir) + "/db";
+  const bool as_etcdutl = session.program == kFileProgram;
+  if (as_etcdutl && !base::posix_env().exists(database))
+    return fail(kError, readable_message("Failed to defragment etcd data[" + data_dir + "] (stat " + database + ": no such file or directory)"));
+  if (as_etcdutl) log_defragmenting(session.io.err, database);
   const base::SystemClock clock;
   base::ProgressBar bar(clock, base::ProgressBar::standard_error());
   bar.begin("copying", 0);
@@ -27,7 +36,8 @@ Outcome<> run_offline(Session& session) {
   });
   bar.clear();
   if (!done) return fail(kError, "Failed to defragment etcd data[" + base::printable(data_dir) + "] (" + base::printable(done.error().message()) + ")");
-  if (const auto given = give_to_owner(data_dir + "/member"); !given) return fail(kError, base::printable(given.error().message()));
+  if (const auto given = give_data_directory_to_owner(data_dir); !given) return fail(kError, base::printable(given.error().message()));
+  if (as_etcdutl) log_defragmented(session.io.err, database, *done);
   session.io.err << "Defragmented " << base::printable(data_dir) << ": " << base::human_bytes(done->allocated_before) << " before, "
                  << base::human_bytes(done->allocated_after) << " now.\n";
   return {};

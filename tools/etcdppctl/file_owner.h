@@ -6,8 +6,9 @@
 
 namespace etcdpp::ctl {
 
-/// If root has written files into the directory of another user, gives everything in the directory to that user, whose server could not open it
-/// otherwise. For other users there is nothing to do. Links are not followed.
-base::Result<> give_to_owner(const std::string& directory);
+/// If root has written files into the data directory of another user, gives everything in `member` to that user, whose server could not open it
+/// otherwise. For other users there is nothing to do. If a directory of the databases is a link to another disk, its files get the owner of that
+/// directory. No other links are followed.
+base::Result<> give_data_directory_to_owner(const std::string& data_dir);
 
 }  // namespace etcdpp::ctl

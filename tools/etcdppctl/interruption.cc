@@ -44,11 +44,12 @@ Interruption::Interruption() {
   handle(note);
 }
 
-Interruption::Interruption(const std::string& unfinished_file) {
+void Interruption::remove_at_signal(const std::string& unfinished_file) {
   // The kernel accepts no longer path, so the file cannot exist.
   if (unfinished_file.size() >= file_to_remove.size()) return;
   std::memcpy(file_to_remove.data(), unfinished_file.c_str(), unfinished_file.size() + 1);
   handle(remove_and_end);
+  if (happened()) remove_and_end(signal());
 }
 
 Interruption::~Interruption() { handle(SIG_DFL); }

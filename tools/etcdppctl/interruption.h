@@ -10,12 +10,14 @@ class Interruption {
  public:
   /// The first signal only sets happened(), so that the command can clean up and end. The second one ends the process.
   Interruption();
-  /// A signal removes this file, and then ends the process.
-  explicit Interruption(const std::string& unfinished_file);
   Interruption(const Interruption&) = delete;
   Interruption& operator=(const Interruption&) = delete;
   /// The signals end the process again.
   ~Interruption();
+
+  /// From now on, a signal removes this file, which the process has made, and then ends the process. So does a signal that
+  /// has already come.
+  void remove_at_signal(const std::string& unfinished_file);
 
   bool happened() const { return signal() != 0; }
   /// The number of the signal, or 0.

@@ -222,7 +222,7 @@ class JsonPrinter final : public Printer {
     if (report.dry_run) object.raw("reachable", array(report.ranges, [](const RevisionRange& range) { return Object().number("first", range.first).number("last", range.last).str(); }));
     const recovery::Times& times = report.history.times;
     if (times.first) object.text("firstTime", base::rfc3339(times.first->wall_milliseconds)).text("lastTime", base::rfc3339(times.last->wall_milliseconds));
-    if (!report.dry_run) object.text("directory", report.directory);
+    if (!report.dry_run) object.text("directory", report.directory).text("startCommand", report.commands.start).raw("otherMembers", array(report.commands.other_members, json_quote));
     return line(object.boolean("dryRun", report.dry_run).str());
   }
 

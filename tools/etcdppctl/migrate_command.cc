@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <ctime>
 #include <filesystem>
 #include <ostream>
 #include <variant>
@@ -12,8 +11,10 @@
 #include <etcdpp/server/offline_takeover.h>
 
 #include "command.h"
+#include "etcdutl_log.h"
 #include "file_owner.h"
 #include "go_text.h"
+#include "offline_failure.h"
 #include "session.h"
 
 namespace etcdpp::ctl {
@@ -37,24 +38,14 @@ Outcome<StorageVersion> parse_target(const std::string& text) {
   return version;
 }
 
-/// A line as etcdutl writes it: scripts look for its messages.
-void log_line(std::ostream& err, const char* level, const std::string& message, const std::string& fields = "") {
-  const std::time_t now = std::time(nullptr);
-  std::tm utc{};
-  ::gmtime_r(&now, &utc);
-  char time[32];
-  std::strftime(time, sizeof time, "%Y-%m-%dT%H:%M:%SZ", &utc);
-  err << time << '\t' << level << '\t' << message << (fields.empty() ? "" : "\t") << fields << '\n';
-}
-
 /// Our own errors are whole sentences. Those of the system need the text of their code.
-std::unexpected<Failure> failed_offline(const base::Error& error) {
+std::unexpected<Failure> failed_migration(const base::Error& error) {
   const bool system = error.code.category() == std::generic_category() || error.code.category() == std::system_category();
-  return fail(kError, base::printable(system || error.context.empty() ? error.message() : error.context));
+  return fail(kError, readable_message(system || error.context.empty() ? error.message() : error.context));
 }
 
 Outcome<> hand_back(const std::string& data_dir) {
-  if (const auto given = give_to_owner(data_dir + "/member"); !given) return fail(kError, base::printable(given.error().message()));
+  if (const auto given = give_data_directory_to_owner(data_dir); !given) return fail(kError, base::printable(given.error().message()));
   return {};
 }
 
@@ -62,16 +53,16 @@ Outcome<> hand_back(const std::string& data_dir) {
 
 void report_versions(std::ostream& err, const recovery::MigratedStorage& migrated) {
   const auto field = [](const char* name, const std::string& version) { return std::string("{\"") + name + "\": \"" + version + "\"}"; };
-  if (migrated.before == migrated.after) return log_line(err, "info", "storage version up-to-date", field("storage-version", migrated.after.text()));
+  if (migrated.before == migrated.after) return etcdutl_line(err, "info", "storage version up-to-date", field("storage-version", migrated.after.text()));
   if (!migrated.forced.empty()) {
-    log_line(err, "info", "normal migrate failed, trying with force", "{\"error\": " + json_quote(migrated.forced) + "}");
-    if (migrated.after == recovery::kOldestStorage) return log_line(err, "warn", "forcefully cleared storage version");
-    return log_line(err, "warn", "forcefully set storage version", field("storage-version", migrated.after.text()));
+    etcdutl_line(err, "info", "normal migrate failed, trying with force", "{\"error\": " + json_quote(migrated.forced) + "}");
+    if (migrated.after == recovery::kOldestStorage) return etcdutl_line(err, "warn", "forcefully cleared storage version");
+    return etcdutl_line(err, "warn", "forcefully set storage version", field("storage-version", migrated.after.text()));
   }
   StorageVersion step = migrated.before;
   while (step != migrated.after) {
     step.minor += step < migrated.after ? 1U : -1U;
-    log_line(err, "info", "updated storage version", field("new-storage-version", step.text() + ".0"));
+    etcdutl_line(err, "info", "updated storage version", field("new-storage-version", step.text() + ".0"));
   }
 }
 
@@ -81,9 +72,9 @@ Outcome<> change_version(Session& session, base::ProgressBar& bar) {
   if (!target) return std::unexpected(target.error());
   if (flags.boolean("dry-run")) return fail(kBadArgs, "--dry-run is only for --from-etcd and --to-etcd");
   const std::string& data_dir = flags.text("data-dir");
-  const auto migrated = recovery::migrate_storage(base::posix_env(), data_dir, *target, flags.boolean("force"), bar);
+  const auto migrated = recovery::migrate_storage(base::posix_env(), data_dir, flags.text("wal-dir"), *target, flags.boolean("force"), bar);
   bar.clear();
-  if (!migrated) return failed_offline(migrated.error());
+  if (!migrated) return failed_migration(migrated.error());
   if (auto done = hand_back(data_dir); !done) return done;
   report_versions(session.io.err, *migrated);
   return {};
@@ -121,14 +112,14 @@ Outcome<> from_etcd(Session& session, const std::string& data_dir, base::Progres
   if (session.flags.boolean("dry-run")) {
     const auto tried = server::try_takeover(what, [&bar](std::uint64_t done, std::uint64_t total) { bar.set(done, total); });
     bar.clear();
-    if (!tried) return failed_offline(tried.error());
+    if (!tried) return failed_migration(tried.error());
     out << "This would copy the " << tried->rows << " rows of " << describe_member(tried->member_id, tried->cluster_id, tried->consistent_index)
         << " into a database of etcdpp. Everything can be read.\nNothing was changed (--dry-run).\n";
     return {};
   }
   const auto taken = server::take_over_offline(what);
   bar.clear();
-  if (!taken) return failed_offline(taken.error());
+  if (!taken) return failed_migration(taken.error());
   if (auto done = hand_back(data_dir); !done) return done;
   out << base::printable(data_dir) << " is a data directory of etcdpp now, of " << describe_member(taken->member_id, taken->cluster_id, taken->consistent_index)
       << ". etcd's database is kept as member/snap/db.etcd-*.\nStart etcdppd with the flags that etcd had.\n";
@@ -139,10 +130,13 @@ Outcome<> to_etcd(Session& session, const std::string& data_dir, base::ProgressB
   const bool dry_run = session.flags.boolean("dry-run");
   const auto converted = recovery::convert_for_etcd(base::posix_env(), data_dir, session.flags.text("wal-dir"), dry_run, bar);
   bar.clear();
-  if (!converted) return failed_offline(converted.error());
+  if (!converted) return failed_migration(converted.error());
   std::ostream& out = session.io.out;
   const std::string member = describe_member(converted->member_id, converted->cluster_id, converted->consistent_index);
   const std::string version = converted->storage_version.substr(0, converted->storage_version.rfind('.'));
+  if (!converted->empty_database.empty())
+    out << "An etcd that was started on this directory has failed, and left an empty database. It " << (dry_run ? "would be" : "is") << " set aside as "
+        << readable_message(converted->empty_database) << ".\n";
   if (dry_run) {
     out << "This would write the database of " << member << " in etcd's format, and keep that of etcdpp as " << base::printable(converted->kept)
         << ". Everything can be read.\nNothing was changed (--dry-run).\n";

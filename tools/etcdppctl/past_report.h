@@ -8,6 +8,7 @@
 #include <etcdpp/recovery/history.h>
 
 #include "past_state.h"
+#include "restored_commands.h"
 
 namespace etcdpp::ctl {
 
@@ -24,8 +25,9 @@ struct PastReport {
   std::vector<std::string> doubts{};
   bool dry_run = false;
   std::string directory{};
-  /// How to start the new member.
+  /// What was restored, and how to go on.
   std::string start{};
+  CommandsAfterRestore commands{};
 
   /// A row for each source, with the columns kPastHeadings.
   std::vector<std::vector<std::string>> rows() const;

@@ -88,13 +88,24 @@ base::Result<std::vector<std::string>> PastStates::check_snapshots() {
     const auto witness = std::ranges::find_if(ways_, [&](const Way& other) {
       return other.database && !is_snapshot(other) && other.begin.index >= way.begin.index && other.begin.index <= way.end();
     });
-    if (witness == ways_.end()) {
+    // An entry, the revision after it, and who says so. If no database does, the chapter of an archive may.
+    std::optional<wal::Moment> known;
+    std::string by;
+    if (witness != ways_.end()) {
+      known = {.wall_milliseconds = 0, .index = witness->begin.index, .revision = witness->revision};
+      by = path(*witness);
+    } else if (const auto last = history_.last_moments.find(history_.members[way.database->member].directory);
+               last != history_.last_moments.end() && last->second.index > way.begin.index && last->second.index <= way.end()) {
+      known = last->second;
+      by = last->first + "/" + wal::kMomentsFile;
+    }
+    if (!known) {
       doubts.push_back("No later database confirms that the log in " + log + " continues " + path(way) + ". If the cluster was restored after that snapshot was saved, it does not, and the result is wrong.");
-    } else if (const auto replay = follow(way, {.index = witness->begin.index}); !replay) {
+    } else if (const auto replay = follow(way, {.index = known->index}); !replay) {
       doubts.push_back("It cannot be checked whether the log in " + log + " continues " + path(way) + ": " + replay.error().message() + ".");
-    } else if ((*replay)->revision() != witness->revision) {
+    } else if ((*replay)->revision() != known->revision) {
       return base::Error(recovery::Errc::kOtherCluster, "the log in " + log + " does not continue " + path(way) + ": together they lead to revision " + std::to_string((*replay)->revision()) + ", where " +
-                                                            path(*witness) + " has " + std::to_string(witness->revision) + ". The cluster has probably been restored since; name a newer snapshot");
+                                                            by + " has " + std::to_string(known->revision) + ". The cluster has probably been restored since; name a newer snapshot");
     }
   }
   return doubts;

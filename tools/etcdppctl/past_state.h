@@ -49,8 +49,8 @@ class PastStates {
   PastStates(base::Env& env, const base::Clock& clock, const recovery::History& history, std::string scratch, base::ProgressBar& progress);
 
   /// A snapshot does not name its cluster, and a restored cluster counts its entries from 1 again, so a log may only seem to continue a
-  /// snapshot. This applies the entries from each snapshot to the next database that came with a log; the error is kOtherCluster if the
-  /// revisions differ there. Returns a sentence for each snapshot that has no such database after it.
+  /// snapshot. This applies the entries from each snapshot to the next database that came with a log, or else to the last moment of
+  /// its chapter; the error is kOtherCluster if the revisions differ there. Returns a sentence for each snapshot that has neither after it.
   base::Result<std::vector<std::string>> check_snapshots();
   /// Makes the state, and writes it as a snapshot, unless `snapshot` is empty.
   base::Result<PastPoint> make(const PastTarget& target, const std::string& snapshot);

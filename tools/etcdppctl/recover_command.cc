@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <filesystem>
 
 #include <etcdpp/backend/errc.h>
 #include <etcdpp/base/clock.h>
@@ -16,7 +15,7 @@
 #include "recover_report.h"
 #include "scratch_directory.h"
 #include "session.h"
-#include "shell_words.h"
+#include "start_command.h"
 
 namespace etcdpp::ctl {
 namespace {
@@ -73,14 +72,6 @@ Outcome<Wish> read_wish(Session& session) {
   return wish;
 }
 
-/// A URL on which this member can listen. That takes an address, not a name.
-config::Url listening(config::Url url, int port) {
-  const std::string host = url.hostname();
-  const bool address = host == "localhost" || host.find_first_not_of("0123456789.") == std::string::npos || host.find(':') != std::string::npos;
-  url.host = (!address ? "0.0.0.0" : host.find(':') != std::string::npos ? "[" + host + "]" : host) + ":" + std::to_string(port);
-  return url;
-}
-
 /// Such an error says nothing about the old cluster's files, so it is no reason to give up entries.
 bool is_fault_of_this_machine(const base::Error& error) {
   return error.code == backend::Errc::kNoSpace || error.code.default_error_condition().category() == std::generic_category();
@@ -103,7 +94,7 @@ class Recovery {
     for (const auto& [name, urls] : wish_.cluster) {
       // All members are equal, so one tells what a dry run needs to know.
       if (!wish_.dry_run || report_.created.empty()) ETCDPP_TRY(restore(name, urls, token));
-      report_.created.push_back({name, wish_.directory_of(name), start_command(name, urls)});
+      report_.created.push_back({name, wish_.directory_of(name), start_command(wish_.cluster, name, wish_.format, wish_.directory_of(name))});
     }
     ETCDPP_ASSIGN(const auto hash, inspect::database::hash_of_file(env_, unpublished(report_.created.front().name), 0, progress_));
     report_.hash = hash.hash;
@@ -191,28 +182,8 @@ class Recovery {
     return "recovered-" + hex(report_.members.front().cluster_id()) + "-" + std::to_string(report_.choice.end.index) + "-" + std::to_string(old.hash);
   }
 
-  std::string start_command(const std::string& name, const std::vector<config::Url>& urls) const {
-    constexpr int kClientPort = 2379;
-    std::vector<config::Url> peers;
-    for (const config::Url& url : urls) peers.push_back(listening(url, url.port()));
-    config::Url advertised = urls.front();
-    advertised.host = advertised.host.substr(0, advertised.host.rfind(':')) + ":" + std::to_string(kClientPort);
-    const auto flag = [](const std::string& flag_name, const std::string& value) { return " --" + flag_name + " " + shell_quote(value); };
-    return (wish_.format == recovery::Format::kEtcd ? "etcd" : "etcdppd") + flag("name", name) + flag("data-dir", wish_.directory_of(name)) +
-           flag("listen-peer-urls", config::join_urls(peers)) + flag("listen-client-urls", listening(urls.front(), kClientPort).text()) +
-           flag("advertise-client-urls", advertised.text());
-  }
-
   /// Gives the finished directories their names.
-  base::Result<> publish() {
-    const std::string parent = std::filesystem::path(wish_.output).parent_path().string();
-    if (!env_.exists(wish_.output)) {
-      ETCDPP_TRY(env_.rename(new_, wish_.output));
-      return env_.sync_directory(parent.empty() ? "." : parent);
-    }
-    for (const NewDirectory& created : report_.created) ETCDPP_TRY(env_.rename(unpublished(created.name), created.path));
-    return env_.sync_directory(wish_.output);
-  }
+  base::Result<> publish() { return scratch_.publish(new_); }
 
   base::Env& env_ = base::posix_env();
   const base::SystemClock clock_;
@@ -229,8 +200,9 @@ Outcome<> run_recover(Session& session) {
   if (!wish) return std::unexpected(wish.error());
   const base::SystemClock clock;
   base::ProgressBar progress(clock, base::ProgressBar::standard_error());
-  const auto scratch = ScratchDirectory::create(wish->output + ".recovering");
+  const auto scratch = ScratchDirectory::create({.result = wish->output, .name = "recovering", .inputs = wish->directories, .dry_run = wish->dry_run});
   if (!scratch) return fail(kError, base::printable(scratch.error().message()));
+  session.io.err << (*scratch)->warning();
   const auto report = Recovery(*wish, **scratch, progress).run();
   progress.clear();
   if (!report) return fail(kError, base::printable(report.error().message()));

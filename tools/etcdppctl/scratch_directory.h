@@ -3,11 +3,15 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/result.h>
+#include <etcdpp/base/temporary.h>
+#include <etcdpp/recovery/volumes.h>
 
 #include "interruption.h"
 
@@ -15,30 +19,58 @@ namespace etcdpp::ctl {
 
 /// A directory for unfinished work that disappears at the end, whatever the end is.
 ///
-/// SIGINT, SIGTERM and SIGHUP end the process at once, whatever it is doing; the directory is removed before.
-/// After a SIGKILL the directory remains, and the next one with the same path removes it. A lock file keeps two
-/// processes out of one directory.
+/// It is on the file system on which the result will be. That is `<result>/<name>` if the result is a directory that
+/// exists, because that may be a mount point in a parent that cannot be written. Otherwise it is `<result>.<name>`. If
+/// something else has that name, the directory gets another one (base::TemporaryDirectory).
+///
+/// SIGINT, SIGTERM and SIGHUP end the process at once, whatever it is doing; the directory is removed before. After a
+/// SIGKILL the directory remains. The next one for the same result knows it by its lock file, and removes it, unless
+/// something has been put into it or is to be read from it. The lock also keeps two processes from making one result.
 /// Threads: one owner, and one of its own that waits for a signal.
 class ScratchDirectory {
  public:
-  static base::Result<std::unique_ptr<ScratchDirectory>> create(const std::string& path);
+  struct Purpose {
+    /// The directory that the work will create or fill.
+    std::string result;
+    /// For example "recovering".
+    std::string name;
+    /// The paths that the work reads.
+    std::vector<std::string> inputs{};
+    /// If the place of the result cannot be written, a dry run works in the system's directory for temporary files.
+    bool dry_run = false;
+  };
+  static base::Result<std::unique_ptr<ScratchDirectory>> create(const Purpose& purpose);
   ~ScratchDirectory();
 
+  /// An empty directory for the work.
   const std::string& path() const { return path_; }
+  /// The directory that has path() and the lock file.
+  const std::string& outer_path() const { return directory_->path(); }
+  /// For a dry run that had to work elsewhere: a line that says why the real run would fail. Otherwise, it is empty.
+  const std::string& warning() const { return warning_; }
+
   /// Runs `work`, which a signal must not interrupt. The signal counts afterwards.
   base::Result<> without_interruption(const std::function<base::Result<>()>& work);
+  /// Makes a directory below path() the result, durably. If the result exists, it gets the entries of that directory.
+  /// Nothing is replaced, and after an error the result is as it was.
+  base::Result<> publish(const std::string& finished) const;
 
  private:
-  explicit ScratchDirectory(std::string path) : path_(std::move(path)) {}
+  explicit ScratchDirectory(std::string result) : result_(std::move(result)) {}
+  base::Result<> take(const std::string& stem, const std::string& suffix);
   void watch(const std::stop_token& stop);
   [[noreturn]] void end_by(int signal) const;
 
-  const std::string path_;
-  std::unique_ptr<base::File> lock_;
+  base::Env& env_ = base::posix_env();
+  const std::string result_;
   Interruption interruption_;
+  recovery::NewDirectories parents_{env_};
+  std::unique_ptr<base::File> lock_;
+  std::optional<base::TemporaryDirectory> directory_;
+  std::string path_, warning_;
   /// Held during what must not be interrupted.
   std::mutex busy_;
-  std::jthread watcher_;
+  std::jthread watcher_;  // last, so that it ends first
 };
 
 }  // namespace etcdpp::ctl

@@ -1,31 +1,39 @@
 
 #include <array>
+#include <chrono>
+#include <filesystem>
 #include <optional>
 #include <ostream>
 
 #include <etcdpp/base/clock.h>
+#include <etcdpp/base/human_bytes.h>
 #include <etcdpp/base/progress_bar.h>
-#include <etcdpp/recovery/incoming_snapshot.h>
 #include <etcdpp/recovery/restore.h>
 #include <etcdpp/recovery/snapshot_file.h>
 
 #include "command.h"
+#include "etcdutl_log.h"
+#include "go_text.h"
 #include "interruption.h"
+#include "offline_failure.h"
 #include "restore_flags.h"
+#include "restored_commands.h"
+#include "scratch_directory.h"
 #include "session.h"
 #include "snapshot_download.h"
+#include "zap_log.h"
 
 namespace etcdpp::ctl {
 namespace {
 
-/// The sentence of an error, without the characters of a file name that a terminal would obey.
-std::unexpected<Failure> failed_with(int exit_code, const base::Error& error) {
-  return fail(exit_code, client::is_status(error) ? client::description(error) : base::printable(error.message()));
+/// Under the name etcdutl, its words come first.
+std::unexpected<Failure> failed_with_snapshot(const Session& session, const base::Error& error, const std::string& snapshot, const std::string& data_dir = "") {
+  return fail(kError, readable_message((session.program == kFileProgram ? etcdutl_complaint(error, snapshot, data_dir) : "") + error.message()));
 }
 
 Outcome<std::string> one_file(Session& session) {
   if (session.arguments().size() == 1) return session.arguments().front();
-  return fail(kBadArgs, std::string("snapshot ") + session.found.command().name + " needs the name of one file");
+  return fail(kBadArgs, std::string("snapshot ") + session.found.command().name + " requires exactly one argument, the name of the file");
 }
 
 // --- save ---------------------------------------------------------------------------------------------------------
@@ -41,11 +49,31 @@ Outcome<> run_save(Session& session) {
   if (const std::size_t endpoints = (*client)->options().endpoints.size(); endpoints != 1)
     return fail(kSaveFailed, "a snapshot comes from one member, but --endpoints names " + std::to_string(endpoints) + "; name the one to save");
 
+  // The finished file takes the place of whatever has its name.
+  std::error_code unknown;
+  if (const auto there = std::filesystem::status(*path, unknown); std::filesystem::exists(there) && !std::filesystem::is_regular_file(there))
+    return fail(kSaveFailed, readable_message(*path) + " is a directory, a device or a pipe; name a file for the snapshot");
+
   const base::SystemClock clock;
+  const base::Instant begin = clock.now();
+  const std::string& endpoint = (*client)->options().endpoints.front();
+  const auto log = [&session](std::string_view message, std::initializer_list<base::LogField> fields) {
+    if (session.program == kClientProgram) session.io.err << zap_line(base::LogLevel::kInfo, "", "etcdppctl/snapshot_commands.cc", message, fields);
+  };
   base::ProgressBar bar(clock, base::ProgressBar::standard_error());
-  const Interruption interruption(recovery::IncomingSnapshot::partial_path(*path));
-  const auto version = download_snapshot(**client, *path, session.flags.changed("command-timeout") ? session.short_call() : client::CallOptions{}, bar);
-  if (!version) return failed_with(kSaveFailed, version.error());
+  Interruption interruption;
+  const auto version = download_snapshot(**client, *path, session.flags.changed("command-timeout") ? session.short_call() : client::CallOptions{}, bar,
+                                         [&](const std::string& unfinished) {
+                                           interruption.remove_at_signal(unfinished);
+                                           log("created temporary db file", {{"path", unfinished}});
+                                           log("fetching snapshot", {{"endpoint", endpoint}});
+                                         });
+  if (!version) return client::is_status(version.error()) ? fail(kSaveFailed, client::description(version.error())) : failed_offline(version.error(), kSaveFailed);
+  log("fetched snapshot", {{"endpoint", endpoint},
+                           {"size", base::human_bytes(std::filesystem::file_size(*path, unknown))},
+                           {"took", go_duration(clock.now() - begin)},
+                           {"etcd-version", *version}});
+  log("saved", {{"path", *path}});
   session.io.out << "Snapshot saved at " << *path << '\n';
   if (!version->empty()) session.io.out << "Server version " << *version << '\n';
   return {};
@@ -58,7 +86,7 @@ Outcome<> run_status(Session& session) {
   if (!path) return std::unexpected(path.error());
   if (!session.printer) return fail(kBadFeature, "unsupported output format");
   const auto file = recovery::SnapshotFile::open(base::posix_env(), *path);
-  if (!file) return failed_with(kError, file.error());
+  if (!file) return failed_with_snapshot(session, file.error(), *path);
   const base::SystemClock clock;
   base::ProgressBar bar(clock, base::ProgressBar::standard_error());
   bar.begin("reading", (*file)->database_size());
@@ -67,13 +95,38 @@ Outcome<> run_status(Session& session) {
     return {};
   });
   bar.clear();
-  if (!facts) return failed_with(kError, facts.error());
+  if (!facts) return failed_with_snapshot(session, facts.error(), *path);
   // As in etcdutl, this is not a failure.
-  if (const auto hash = (*file)->check_hash(); !hash) session.io.err << "Warning: " << base::printable(hash.error().message()) << '\n';
+  if (const auto hash = (*file)->check_hash(); !hash) session.io.err << "Warning: " << readable_message(hash.error().message()) << '\n';
   return session.printer->snapshot(*facts);
 }
 
 // --- restore ------------------------------------------------------------------------------------------------------
+
+/// A dry run builds the same directory in a scratch directory, so that it changes nothing where the result would be.
+base::Result<recovery::Restored> try_restore(Session& session, const recovery::RestoreOptions& options, base::ProgressBar& bar) {
+  ETCDPP_TRY(recovery::check_restore(options));
+  ETCDPP_ASSIGN(const auto scratch, ScratchDirectory::create({.result = options.data_dir, .name = "trying", .inputs = {options.snapshot}, .dry_run = true}));
+  session.io.err << scratch->warning();
+  recovery::RestoreOptions trial = options;
+  trial.data_dir = scratch->path();
+  trial.wal_dir.clear();
+  ETCDPP_ASSIGN(recovery::Restored restored, recovery::restore(trial, [&bar](std::uint64_t done, std::uint64_t total) -> base::Result<> {
+                  bar.set(done, total);
+                  return {};
+                }));
+  restored.data_dir = options.data_dir;
+  return restored;
+}
+
+base::Result<recovery::Restored> really_restore(const recovery::RestoreOptions& options, base::ProgressBar& bar) {
+  const Interruption interruption;
+  return recovery::restore(options, [&](std::uint64_t done, std::uint64_t total) -> base::Result<> {
+    bar.set(done, total);
+    if (interruption.happened()) return base::Error(std::make_error_code(std::errc::interrupted), "nothing was restored");
+    return {};
+  });
+}
 
 Outcome<> run_restore(Session& session) {
   const auto path = one_file(session);
@@ -84,17 +137,20 @@ Outcome<> run_restore(Session& session) {
   options->snapshot = *path;
   options->skip_hash_check = session.flags.boolean("skip-hash-check");
   options->dry_run = session.flags.boolean("dry-run");
-  const Interruption interruption;
+  const bool as_etcdutl = session.program == kFileProgram;
+  if (as_etcdutl && !options->wal_dir.empty() && options->env.exists(options->wal_dir))
+    return fail(kError, "wal-dir " + go_quote(options->wal_dir) + " exists; name a new directory. `etcdppctl snapshot restore` also accepts an empty one");
+  if (as_etcdutl && !options->dry_run) log_restoring(session.io.err, *options);
   base::ProgressBar bar(clock, base::ProgressBar::standard_error());
   bar.begin("restoring", 0);
-  const auto restored = recovery::restore(*options, [&](std::uint64_t done, std::uint64_t total) -> base::Result<> {
-    bar.set(done, total);
-    if (interruption.happened()) return base::Error(std::make_error_code(std::errc::interrupted), "nothing was restored");
-    return {};
-  });
+  const auto restored = options->dry_run ? try_restore(session, *options, bar) : really_restore(*options, bar);
   bar.clear();
-  if (!restored) return failed_with(kError, restored.error());
-  session.io.err << restored_text(*options, *restored, "restore the same file for each other member");
+  if (!restored) return failed_with_snapshot(session, restored.error(), *path, options->data_dir);
+  if (as_etcdutl && !options->dry_run) log_restored(session.io.err, *options, *restored);
+  base::ShellCommand same_state(session.program);
+  same_state.word("snapshot").word("restore").path(*path);
+  if (options->skip_hash_check) same_state.word("--skip-hash-check");
+  session.io.err << restored_text(*options, *restored, commands_after_restore(*options, *restored, same_state));
   return {};
 }
 
@@ -143,7 +199,7 @@ Command snapshot_commands() {
                     .arguments = "<file>",
                     .details = "Creates the data directory of a new member from a saved snapshot. Nothing is overwritten.\n\n"
                                "The member begins a new cluster with the keys, revisions, leases and users of the snapshot. For a cluster of\n"
-                               "several members, restore the same file once for each member.",
+                               "several members, it prints the command for each other member, which checks that the member gets the same state.",
                     .examples = "$ etcdppctl snapshot restore backup.db --data-dir /var/lib/etcd/restored\n"
                                 "$ etcdppctl snapshot restore backup.db --bump-revision 1000000 --mark-compacted",
                     .flags = snapshot_restore_flags(),

@@ -4,8 +4,10 @@
 
 namespace etcdpp::ctl {
 
-base::Result<std::string> download_snapshot(client::Client& client, const std::string& path, const client::CallOptions& how, base::ProgressBar& progress) {
+base::Result<std::string> download_snapshot(client::Client& client, const std::string& path, const client::CallOptions& how, base::ProgressBar& progress,
+                                            const std::function<void(const std::string& unfinished)>& on_created) {
   ETCDPP_ASSIGN(const auto file, recovery::IncomingSnapshot::create(base::posix_env(), path));
+  if (on_created) on_created(file->unfinished_path());
   std::string version;
   progress.begin("saving", 0);
   const auto received = client.snapshot(

@@ -85,8 +85,8 @@ Outcome<Plan> best_plan(const std::vector<Source>& sources, const Wish& wish, Ta
 Outcome<Plan> plan_from_files(const std::vector<std::string>& paths, const Wish& wish, Target& target,
                               const base::Clock& clock, base::ProgressBar& progress) {
   const char* const temporary = std::getenv("TMPDIR");
-  const auto scratch = ScratchDirectory::create(std::string(temporary && *temporary ? temporary : "/tmp") +
-                                                "/etcdppctl-" + std::to_string(::getpid()));
+  const std::string stem = std::string(temporary && *temporary ? temporary : "/tmp") + "/etcdppctl-";
+  const auto scratch = ScratchDirectory::create({.result = stem + std::to_string(::getpid()), .name = "undeleting"});
   if (!scratch) return failed(scratch.error());
   const auto sources = file_sources(paths, wish, {base::posix_env(), clock, (*scratch)->path(), progress});
   if (!sources) return failed(sources.error());

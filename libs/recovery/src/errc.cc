@@ -24,6 +24,7 @@ class Category final : public std::error_category {
       case Errc::kNoData: return "there is nothing to recover from";
       case Errc::kOtherCluster: return "the directories belong to different clusters";
       case Errc::kUnreachable: return "these files do not lead to that state";
+      case Errc::kOtherState: return "this member would differ from the others";
     }
     return "unknown";
   }

@@ -1,23 +1,63 @@
 #include <etcdpp/recovery/for_etcd.h>
 
+#include <fcntl.h>
+#include <sys/stat.h>
+
 #include <etcdpp/backend/database_file.h>
+#include <etcdpp/base/shell_command.h>
+#include <etcdpp/exchange/advice.h>
+#include <etcdpp/exchange/import.h>
 #include <etcdpp/inspect/database/files.h>
 #include <etcdpp/inspect/database/source.h>
 #include <etcdpp/recovery/errc.h>
+#include <etcdpp/wal/has_entry.h>
 #include <etcdpp/wal/layout.h>
 
+#include "paths.h"
 #include "stopped_member.h"
 
 namespace etcdpp::recovery {
 
 namespace {
 
-/// The name under which the folder of etcdpp stays. Nothing else may have it.
-std::string name_for_keeping(base::Env& env, const std::string& own, std::uint64_t index) {
-  const std::string first = own + ".kept-" + base::hex(index);
-  std::string name = first;
-  for (unsigned n = 2; env.exists(name); ++n) name = first + "." + std::to_string(n);
-  return name;
+using inspect::database::FileState;
+
+/// What `member/snap/db` is, beside the database of etcdpp.
+enum class Rival { kNone, kEmpty, kSame };
+
+/// The error says which of two databases counts.
+base::Result<Rival> look_at_rival(base::Env& env, const std::string& data_dir, const std::string& log, const FileState& ours, base::ProgressBar& progress) {
+  const std::string theirs = wal::snap_directory(data_dir) + "/db";
+  if (!env.exists(theirs)) return Rival::kNone;
+  ETCDPP_ASSIGN(const auto file, env.open(theirs, base::OpenMode::kReadOnly));
+  ETCDPP_ASSIGN(const std::uint64_t size, file->size());
+  if (size == 0) return Rival::kEmpty;
+  const auto other = inspect::database::state_of_file(env, theirs, progress);
+  if (other && other->in_use) return base::Error(Errc::kRunning, "a process, probably etcd, writes to " + theirs + "; stop it first");
+  // etcd may fail before it has created its buckets.
+  if (const auto import = exchange::Import::open(env, theirs); import && (*import)->facts().empty()) return Rival::kEmpty;
+  const auto away = [&env](const std::string& path) { return "`" + base::ShellCommand("mv").path(path).path(unused_name(env, path + ".unused")).text() + "`"; };
+  const std::string keep_ours = "To go on with the data of etcdpp, run " + away(theirs) + ", and then this command again";
+  if (!other || !other->damage.empty())
+    return base::Error(Errc::kExists, "there is also " + theirs + ", which cannot be read (" + (other ? other->damage : other.error().message()) + "). " + keep_ours);
+  if (other->consistent_index == ours.consistent_index && other->term == ours.term && other->revision == ours.revision) return Rival::kSame;
+  const auto position = [](const FileState& state) { return "entry " + std::to_string(state.consistent_index) + " and revision " + std::to_string(state.revision); };
+  const std::string both = "there is also " + theirs + ", with another index: it has " + position(*other) + ", and the database of etcdpp has " + position(ours) + ". ";
+  // An etcd that was not told where the log is has begun a cluster of its own.
+  if (other->consistent_index > ours.consistent_index && other->revision >= ours.revision && wal::has_entry(env, log, other->consistent_index, other->term))
+    return base::Error(Errc::kExists, both + "etcd has continued this member's log, so its database is the newer one. Run " + away(backend::database_path(data_dir)) + ", and start etcd");
+  return base::Error(Errc::kExists, both + "etcd has not continued this member's log, so its database lacks data. " + keep_ours);
+}
+
+/// A mount point cannot be renamed.
+bool is_mount_point(const std::string& path) {
+  struct statx info {};
+  return ::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, 0, &info) == 0 && (info.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+}
+
+base::Result<> rename_aside(base::Env& env, const std::string& from, const std::string& to) {
+  ETCDPP_TRY(env.rename_to_new(from, to));
+  return env.sync_directory(base::parent_directory(to));
 }
 
 base::Result<std::string> version_in(inspect::database::Source& source) {
@@ -32,41 +72,33 @@ base::Result<std::string> version_in(inspect::database::Source& source) {
 }  // namespace
 
 base::Result<ConvertedForEtcd> convert_for_etcd(base::Env& env, const std::string& data_dir, const std::string& wal_dir, bool dry_run, base::ProgressBar& progress) {
-  const std::string from = backend::database_path(data_dir), own = wal::own_directory(data_dir), theirs = wal::snap_directory(data_dir) + "/db";
+  const std::string from = backend::database_path(data_dir), theirs = wal::snap_directory(data_dir) + "/db";
+  const std::string own = is_mount_point(wal::own_directory(data_dir)) ? from : wal::own_directory(data_dir);
+  const std::string log = wal_dir.empty() ? wal::wal_directory(data_dir) : wal_dir;
   if (!env.exists(from))
     return base::Error(Errc::kNoData, env.exists(theirs) ? data_dir + " is a data directory of etcd already" : "there is no database of etcdpp at " + from);
-  ETCDPP_ASSIGN(const auto lock, lock_stopped_member(env, wal_dir.empty() ? wal::wal_directory(data_dir) : wal_dir));
+  ETCDPP_ASSIGN(const auto lock, lock_stopped_member(env, log));
   ETCDPP_ASSIGN(const inspect::database::FileState state, inspect::database::state_of_file(env, from, progress));
   if (state.in_use) return base::Error(Errc::kRunning, "a process writes to " + from + "; stop it first");
-  if (!state.damage.empty()) return base::Error(Errc::kDamaged, from + ": " + state.damage + "; `mvccdump verify` shows the damage, and `mvccdump salvage` rescues the rows");
+  if (!state.damage.empty()) return base::Error(Errc::kDamaged, from + ": " + state.damage + "; " + exchange::advice_on_damage(from));
   if (state.consistent_index == 0) return base::Error(Errc::kNoData, from + " is empty: this member has never applied an entry");
   ConvertedForEtcd converted{.member_id = state.member_id.value_or(0),
                              .cluster_id = state.cluster_id.value_or(0),
                              .consistent_index = state.consistent_index,
-                             .kept = name_for_keeping(env, own, state.consistent_index)};
+                             .kept = unused_name(env, own + ".kept-" + base::hex(state.consistent_index))};
   {
     ETCDPP_ASSIGN(const auto source, inspect::database::open_source(env, from));
     ETCDPP_ASSIGN(converted.storage_version, version_in(*source));
   }
-  bool written = false;
-  if (env.exists(theirs)) {
-    ETCDPP_ASSIGN(const inspect::database::FileState other, inspect::database::state_of_file(env, theirs, progress));
-    written = other.damage.empty() && other.consistent_index == state.consistent_index && other.term == state.term;
-    if (!written)
-      return base::Error(Errc::kExists, "there is also " + theirs + ", with another index. Keep the one that was written last: move " + theirs + " away to go on with the data of etcdpp, or " + own +
-                                            " to go on with those of etcd");
-  }
+  ETCDPP_ASSIGN(const Rival rival, look_at_rival(env, data_dir, log, state, progress));
+  if (rival == Rival::kEmpty) converted.empty_database = unused_name(env, theirs + ".empty");
   if (dry_run) return converted;
-  if (!written) {
-    const std::string unfinished = theirs + ".converted";
-    if (env.exists(unfinished)) ETCDPP_TRY(env.remove(unfinished));
+  if (rival == Rival::kEmpty) ETCDPP_TRY(rename_aside(env, theirs, converted.empty_database));
+  if (rival != Rival::kSame) {
     ETCDPP_TRY(env.make_directories(wal::snap_directory(data_dir)));
-    ETCDPP_TRY(inspect::database::export_file(env, from, unfinished, false, progress));
-    ETCDPP_TRY(env.rename(unfinished, theirs));
-    ETCDPP_TRY(env.sync_directory(wal::snap_directory(data_dir)));
+    ETCDPP_TRY(inspect::database::export_file(env, from, theirs, false, progress));
   }
-  ETCDPP_TRY(env.rename(own, converted.kept));
-  ETCDPP_TRY(env.sync_directory(wal::member_directory(data_dir)));
+  ETCDPP_TRY(rename_aside(env, own, converted.kept));
   return converted;
 }
 

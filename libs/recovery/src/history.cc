@@ -4,11 +4,14 @@
 #include <filesystem>
 #include <limits>
 #include <map>
+#include <set>
 #include <tuple>
 #include <utility>
 
 #include <etcdpp/recovery/errc.h>
+#include <etcdpp/recovery/volumes.h>
 #include <etcdpp/wal/layout.h>
+#include <etcdpp/wal/wal.h>
 
 #include "look_at.h"
 
@@ -68,6 +71,7 @@ struct Window {
 };
 
 Window window_of(const Times& times, const WantedState& wanted) {
+  if (wanted.index) return {*wanted.index, *wanted.index};
   Window window;
   if (times.before) window.first = times.before->index;
   if (wanted.time && times.before) window.last = times.before->index;
@@ -107,6 +111,12 @@ class HistoryReader {
   HistoryReader(base::Env& env, const WantedState& wanted, ReadOf how_much, std::string scratch, base::ProgressBar& progress)
       : env_(env), wanted_(wanted), how_much_(how_much), scratch_(std::move(scratch)), progress_(progress) {}
 
+  /// Learns the cluster of a data directory or a log. Call it for all paths before add().
+  void note_cluster(const std::string& path) {
+    const std::string log = env_.exists(wal::member_directory(path)) ? wal::wal_directory(path) : path;
+    if (const auto owner = wal::read_metadata(env_, log)) clusters_.insert(owner->cluster_id);
+  }
+
   base::Result<> add(const std::string& path) {
     const auto names = env_.list(path);
     if (!names) return add_file(path);
@@ -131,6 +141,10 @@ class HistoryReader {
       for (std::string& why : files.unreadable) history_.left_out.push_back(std::move(why));
       files.unreadable.clear();
       if (files.log) files.log->partial = partial;
+      // A chapter may have no segment yet, and the format of its databases has no place for the cluster.
+      const std::string real = real_path(env_, files.directory);
+      if (const auto id = wal::parse_chapter_name(real.substr(real.rfind('/') + 1)); id && source.chapter)
+        for (DatabaseFacts& database : files.databases) database.state.cluster_id = id->cluster_id;
       if (files.log || !files.databases.empty()) history_.members.push_back(std::move(files));
     }
     return std::move(history_);
@@ -151,12 +165,18 @@ class HistoryReader {
   }
 
   base::Result<> add_member(const std::string& path) {
-    sources_.push_back({places_in_data_directory(env_, path), "has neither a log (member/wal) nor a database"});
+    Places places = places_in_data_directory(env_, path);
+    if (env_.exists(wal::member_directory(path) + "/DIVERGED")) {
+      places.databases.clear();
+      history_.left_out.push_back("The database in " + path + " is not used, because its member has found that its data differ from those of the others.");
+    }
+    sources_.push_back({std::move(places), "has neither a log (member/wal) nor a database that can be used"});
     return {};
   }
 
   void add_chapter(const std::string& path, const std::vector<std::string>& names, const Times& times) {
     note(times);
+    if (times.last) history_.last_moments[path] = *times.last;
     const bool has_begun = std::ranges::any_of(names, [](const std::string& name) { return name.ends_with(".wal") || name.ends_with(".db"); });
     if (times.first && !has_begun) return;
     sources_.push_back({places_in_log_directory(path, names), "is no archive, data directory or log directory", true});
@@ -169,9 +189,17 @@ class HistoryReader {
       raft::Index highest = 0;
     };
     std::map<std::pair<std::uint64_t, std::uint64_t>, Life> lives;
+    const bool has_named_cluster = std::ranges::any_of(names, [this](const std::string& name) {
+      const auto id = wal::parse_chapter_name(name);
+      return id && clusters_.contains(id->cluster_id);
+    });
     for (const std::string& name : names) {
       const auto id = wal::parse_chapter_name(name);
       if (!id) continue;
+      if (has_named_cluster && !clusters_.contains(id->cluster_id)) {
+        history_.left_out.push_back(path + "/" + name + " is not used, because it belongs to another cluster than the logs that are named.");
+        continue;
+      }
       Life& life = lives[{id->cluster_id, id->member_id}];
       const std::string chapter = path + "/" + name;
       ETCDPP_ASSIGN(const ChapterTimes found, read_times(env_, chapter, wanted_));
@@ -220,6 +248,7 @@ class HistoryReader {
   const ReadOf how_much_;
   const std::string scratch_;
   base::ProgressBar& progress_;
+  std::set<std::uint64_t> clusters_;
   std::vector<Source> sources_;
   History history_;
 };
@@ -229,6 +258,7 @@ class HistoryReader {
 base::Result<History> read_history(base::Env& env, const std::vector<std::string>& paths, const WantedState& wanted, ReadOf how_much, const std::string& scratch,
                                    base::ProgressBar& progress) {
   HistoryReader reader(env, wanted, how_much, scratch, progress);
+  for (const std::string& path : paths) reader.note_cluster(path);
   for (const std::string& path : paths) ETCDPP_TRY(reader.add(path));
   ETCDPP_ASSIGN(History history, reader.read());
   if (history.members.empty()) {

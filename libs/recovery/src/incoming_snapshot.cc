@@ -4,8 +4,6 @@
 
 #include <etcdpp/recovery/errc.h>
 
-#include "paths.h"
-
 namespace etcdpp::recovery {
 
 namespace {
@@ -18,21 +16,17 @@ constexpr std::uint64_t kSectorSize = 512;
 
 }  // namespace
 
-IncomingSnapshot::IncomingSnapshot(base::Env& env, std::string path, std::unique_ptr<base::File> file)
-    : env_(env), path_(std::move(path)), file_(std::move(file)) {
+IncomingSnapshot::IncomingSnapshot(std::string path, base::TemporaryFile file) : path_(std::move(path)), file_(std::move(file)) {
   gathered_.reserve(kWriteBytes);
 }
 
-IncomingSnapshot::~IncomingSnapshot() {
-  worker_.reset();
-  if (!finished_) static_cast<void>(env_.remove(partial_path(path_)));
-}
+IncomingSnapshot::~IncomingSnapshot() = default;
 
 base::Result<std::unique_ptr<IncomingSnapshot>> IncomingSnapshot::create(base::Env& env, const std::string& path, bool threads) {
-  ETCDPP_ASSIGN(auto file, env.open(partial_path(path), base::OpenMode::kCreateTruncate, 0600));
-  std::unique_ptr<IncomingSnapshot> out(new IncomingSnapshot(env, path, std::move(file)));
+  ETCDPP_ASSIGN(base::TemporaryFile file, base::TemporaryFile::create(env, path, ".part"));
+  std::unique_ptr<IncomingSnapshot> out(new IncomingSnapshot(path, std::move(file)));
   if (threads) {
-    ETCDPP_ASSIGN(out->synced_file_, env.open(partial_path(path), base::OpenMode::kReadWrite));
+    ETCDPP_ASSIGN(out->synced_file_, env.open(out->unfinished_path(), base::OpenMode::kReadWrite));
     out->next_sync_ = kSyncEach;
     out->worker_ = std::make_unique<base::Worker>("sync");
   }
@@ -59,7 +53,7 @@ base::Result<> IncomingSnapshot::add(base::BytesView bytes) {
 }
 
 base::Result<> IncomingSnapshot::flush() {
-  ETCDPP_TRY(file_->write_at(written_, gathered_));
+  ETCDPP_TRY(file_.file().write_at(written_, gathered_));
   written_ += gathered_.size();
   gathered_.clear();
   return worker_ && written_ >= next_sync_ ? sync_early() : base::Result<>();
@@ -84,10 +78,7 @@ base::Result<> IncomingSnapshot::finish() {
     return base::Error(Errc::kWrongHash, "the SHA-256 that the member has sent does not belong to the bytes that have arrived. Save the snapshot again");
   if (worker_) worker_->wait();
   ETCDPP_TRY(synced_);
-  ETCDPP_TRY(file_->sync_all());
-  ETCDPP_TRY(env_.rename(partial_path(path_), path_));
-  finished_ = true;
-  return env_.sync_directory(parent_of(path_));
+  return file_.publish_over(path_);
 }
 
 }  // namespace etcdpp::recovery

@@ -38,11 +38,12 @@ TEST_CASE("incoming snapshot: it is written as it was sent, whatever the sizes o
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     test::FaultEnv env(seed);
     env.plant("/backup/snap.db", "an older snapshot");
-    env.plant("/backup/snap.db.part", std::string(5'000'000, 'x'));
+    env.plant("/backup/snap.db.part", "somebody else's");
     REQUIRE(receive(env, "/backup/snap.db", bytes, seed));
     env.crash(test::FaultEnv::Loss::kAll);
     CHECK(env.contents("/backup/snap.db") == bytes);
-    CHECK_FALSE(env.exists("/backup/snap.db.part"));
+    CHECK(env.contents("/backup/snap.db.part") == "somebody else's");
+    CHECK(env.list("/backup")->size() == 2);
   }
 }
 

@@ -37,7 +37,7 @@ base::Result<std::unique_ptr<MemberDirectory>> MemberDirectory::create(const Opt
   // Between the renaming of two directories, a start must fail. etcdpp refuses a database without its log, and etcd a
   // log without its database.
   const auto first = options.format == Format::kEtcdpp ? Staging::First::kData : Staging::First::kLog;
-  ETCDPP_ASSIGN(auto staging, Staging::create(options.env, options.data_dir, options.wal_dir, first));
+  ETCDPP_ASSIGN(auto staging, Staging::create(options.env, options.data_dir, options.wal_dir, first, {options.source, options.scratch}));
   std::unique_ptr<MemberDirectory> out(new MemberDirectory(options, std::move(staging)));
   const std::string& data_dir = out->staging_->data_dir();
   ETCDPP_TRY(options.env.make_directories(wal::snap_directory(data_dir)));

@@ -16,7 +16,10 @@
 #include <etcdpp/bolt/file_writer.h>
 #include <etcdpp/bolt/reader.h>
 #include <etcdpp/recovery/errc.h>
+#include <etcdpp/recovery/volumes.h>
 #include <etcdpp/wal/layout.h>
+
+#include "paths.h"
 
 namespace etcdpp::recovery {
 
@@ -34,13 +37,13 @@ base::Result<BoltLock> lock_bolt_file(const std::string& path) {
 
 base::Result<backend::Defragmented> defragment_bolt_file(base::Env& env, const base::Clock& clock, const std::string& directory, const Progress& progress) {
   const base::Instant begin = clock.now();
-  const std::string path = directory + "/db";
+  // If the file is a link to another disk, the data stay there.
+  const std::string path = real_path(env, directory + "/db");
   ETCDPP_ASSIGN(const BoltLock lock, lock_bolt_file(path));
   ETCDPP_ASSIGN(const auto reader, bolt::Reader::open(env, path));
   ETCDPP_ASSIGN(const auto buckets, reader->buckets());
   // etcd removes files whose names begin with db.tmp when it starts.
-  const std::string copy = path + ".tmp.defragmented";
-  if (env.exists(copy)) ETCDPP_TRY(env.remove(copy));
+  const std::string copy = unused_name(env, path + ".tmp.defragmented");
   ETCDPP_ASSIGN(const auto writer, bolt::FileWriter::create(env, copy, reader->meta().page_size));
   std::uint64_t copied = 0;
   const auto copy_row = [&](base::BytesView key, base::BytesView value) -> base::Result<> {
@@ -53,8 +56,7 @@ base::Result<backend::Defragmented> defragment_bolt_file(base::Env& env, const b
     ETCDPP_TRY(reader->scan(bucket.name, {}, copy_row));
   }
   ETCDPP_ASSIGN(const bolt::Plan written, writer->finish());
-  ETCDPP_TRY(env.rename(copy, path));
-  ETCDPP_TRY(env.sync_directory(directory));
+  ETCDPP_TRY(replace_file(env, copy, path));
   return backend::Defragmented{.rows = written.rows, .allocated_before = reader->file_size(), .allocated_after = written.bytes(), .duration = clock.now() - begin};
 }
 

@@ -2,12 +2,26 @@
 
 #include <string>
 
+#include <etcdpp/base/env.h>
+#include <etcdpp/base/result.h>
+#include <etcdpp/base/temporary.h>
+
 namespace etcdpp::recovery {
 
-/// The directory that contains the name.
-inline std::string parent_of(const std::string& path) {
-  const std::size_t slash = path.rfind('/');
-  return slash == std::string::npos ? "." : slash == 0 ? "/" : path.substr(0, slash);
+/// `first`, or if something has that name, `<first>.2`, `<first>.3`, and so on.
+inline std::string unused_name(base::Env& env, const std::string& first) {
+  std::string name = first;
+  for (unsigned n = 2; env.exists(name); ++n) name = first + "." + std::to_string(n);
+  return name;
+}
+
+/// Puts a complete file in the place of another one, durably. If that fails, the new file is removed.
+inline base::Result<> replace_file(base::Env& env, const std::string& complete, const std::string& path) {
+  if (auto renamed = env.rename(complete, path); !renamed) {
+    static_cast<void>(env.remove(complete));
+    return renamed;
+  }
+  return env.sync_directory(base::parent_directory(path));
 }
 
 }  // namespace etcdpp::recovery

@@ -4,11 +4,14 @@
 #include <optional>
 #include <utility>
 
+#include <etcdpp/base/crc32c.h>
 #include <etcdpp/base/worker.h>
 #include <etcdpp/exchange/import.h>
 #include <etcdpp/mvcc/compaction.h>
 #include <etcdpp/mvcc/revision.h>
 #include <etcdpp/recovery/errc.h>
+
+#include "staging.h"
 
 namespace etcdpp::recovery {
 
@@ -45,6 +48,14 @@ class HashCheck {
   std::optional<base::Worker> worker_;  // last, so that it is destroyed first
 };
 
+/// The other rows describe the former members and their software, or follow from these.
+bool belongs_to_state(Bucket bucket, base::BytesView key) {
+  if (bucket == Bucket::kMeta) return key == mvcc::kScheduledCompactRevKey;
+  return bucket == Bucket::kKey || bucket == Bucket::kLease || bucket == Bucket::kAlarm || bucket == Bucket::kAuthUsers || bucket == Bucket::kAuthRoles;
+}
+
+std::string data_dir_of(const RestoreOptions& options) { return options.data_dir.empty() ? options.member.name + ".etcd" : options.data_dir; }
+
 /// Copies the rows, and raises the revision behind the last row if asked to.
 class Copy {
  public:
@@ -53,6 +64,10 @@ class Copy {
   base::Result<> add(Bucket bucket, base::BytesView key, base::BytesView value) {
     if (bucket > Bucket::kKey) ETCDPP_TRY(end_keys());
     if (bucket == Bucket::kKey) last_.assign(key);
+    if (belongs_to_state(bucket, key)) {
+      hash_number(static_cast<std::uint64_t>(bucket) << 56 | key.size() << 32 | value.size());
+      hash_ = base::crc32c(base::crc32c(hash_, key), value);
+    }
     return directory_.add(bucket, key, value);
   }
   base::Result<> end_keys() {
@@ -67,6 +82,7 @@ class Copy {
       return base::Error(Errc::kRevisionTooLarge, "the snapshot ends at revision " + std::to_string(revision_) + ", and " + std::to_string(bump_) +
                                                       " more are too many; choose a smaller --bump-revision");
     revision_ += static_cast<std::int64_t>(bump_);
+    hash_number(bump_);
     // As in etcd, a row without contents holds the place of the new revision.
     const mvcc::RowKeyBytes bumped({revision_, 0}, false);
     directory_.put(Bucket::kKey, bumped, {});
@@ -74,28 +90,43 @@ class Copy {
     return {};
   }
   std::int64_t revision() const { return revision_; }
+  std::uint32_t hash() const { return hash_; }
 
  private:
+  void hash_number(std::uint64_t number) {
+    char bytes[8];
+    base::put_be64(bytes, number);
+    hash_ = base::crc32c(hash_, {bytes, sizeof bytes});
+  }
+
   MemberDirectory& directory_;
   const std::uint64_t bump_;
   base::Bytes last_;
   bool keys_ended_ = false;
   std::int64_t revision_ = 0;
+  std::uint32_t hash_ = 0;
 };
 
 }  // namespace
 
+base::Result<> check_restore(const RestoreOptions& options) {
+  ETCDPP_TRY(new_member(options.member, options.resolve));
+  return Staging::check(options.env, data_dir_of(options), options.wal_dir, {options.snapshot, options.scratch});
+}
+
 base::Result<Restored> restore(const RestoreOptions& options, const Progress& progress) {
   Restored restored;
   ETCDPP_ASSIGN(restored.member, new_member(options.member, options.resolve));
-  restored.data_dir = options.data_dir.empty() ? options.member.name + ".etcd" : options.data_dir;
+  restored.data_dir = data_dir_of(options);
   ETCDPP_ASSIGN(const auto snapshot, SnapshotFile::open(options.env, options.snapshot));
   ETCDPP_ASSIGN(const auto directory, MemberDirectory::create({.env = options.env,
                                                                .clock = options.clock,
                                                                .data_dir = restored.data_dir,
                                                                .wal_dir = options.wal_dir,
                                                                .member = restored.member,
-                                                               .format = options.format}));
+                                                               .format = options.format,
+                                                               .source = options.snapshot,
+                                                               .scratch = options.scratch}));
   restored.removed_leftovers = directory->removed_leftovers();
 
   HashCheck hash(*snapshot, options);
@@ -114,6 +145,7 @@ base::Result<Restored> restore(const RestoreOptions& options, const Progress& pr
     ETCDPP_TRY(import->copy_to(add, tell));
     ETCDPP_TRY(copy.end_keys());
     restored.revision = copy.revision();
+    restored.state_hash = copy.hash();
     restored.rows = import->rows();
     restored.storage_version = import->facts().storage_version.value_or("");
     restored.auth_enabled = import->facts().auth_enabled;
@@ -124,6 +156,9 @@ base::Result<Restored> restore(const RestoreOptions& options, const Progress& pr
   // If the bytes are not those that were saved, that explains everything else.
   ETCDPP_TRY(hash.end());
   ETCDPP_TRY(copied);
+  if (options.expected_state_hash && *options.expected_state_hash != restored.state_hash)
+    return base::Error(Errc::kOtherState, "its state has the hash " + std::to_string(restored.state_hash) + " at revision " + std::to_string(restored.revision) + ", and not " +
+                                              std::to_string(*options.expected_state_hash) + "; give it the same files and flags as the first member, or restore all members again");
   if (!options.dry_run) ETCDPP_TRY(directory->finish());
   return restored;
 }

@@ -240,7 +240,7 @@ TEST_CASE("restore: a crash at any moment leaves a complete directory or none") 
     write_snapshot(env, "/made/snap.db", rows);
     bytes = env.contents("/made/snap.db");
   }
-  for (const char* wal_dir : {"", "/disk2/wal"}) {
+  for (const char* wal_dir : {"", "/disk2/wal", "/data/m1/wal"}) {
     for (const bool empty_directory : {false, true}) {
       std::uint64_t interrupted = 0, complete = 0, leftovers = 0;
       for (std::uint64_t n = 0;; ++n) {
@@ -283,7 +283,7 @@ TEST_CASE("restore: a crash at any moment leaves a complete directory or none") 
         REQUIRE_MESSAGE(again.has_value(), again.error().message());
         leftovers += !again->removed_leftovers.empty();
         check_directory(env, "/data/m1", log, rows, *member);
-        CHECK(*env.list("/data/m1") == std::vector<std::string>{"member"});
+        CHECK(env.list("/data/m1")->size() == (log == "/data/m1/wal" ? 2 : 1));
         CHECK(env.list("/data")->size() == 1);
       }
       CHECK(interrupted > 20);

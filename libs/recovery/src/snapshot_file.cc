@@ -11,6 +11,7 @@
 #include <etcdpp/bolt/reader.h>
 #include <etcdpp/bolt/trailer.h>
 #include <etcdpp/bolt/verify.h>
+#include <etcdpp/exchange/advice.h>
 #include <etcdpp/mvcc/key_value.h>
 #include <etcdpp/mvcc/revision.h>
 #include <etcdpp/recovery/errc.h>
@@ -33,7 +34,7 @@ bool is_version(base::BytesView text) {
 /// Says what a file is that is no bbolt database.
 base::Error not_bbolt(base::Env& env, const std::string& path) {
   const auto refuse = [&path](const std::string& why) { return base::Error(Errc::kNotASnapshot, path + " " + why); };
-  if (env.list(path)) return refuse("is a directory. If it is a data directory, run `mvccdump export --bbolt FILE --snapshot` on it, and use that file");
+  if (env.list(path)) return refuse("is a directory. If it is a data directory, run " + exchange::command_to_save(path) + ", and use saved.db");
   ETCDPP_ASSIGN(const auto file, env.open(path, base::OpenMode::kReadOnly));
   ETCDPP_ASSIGN(const std::uint64_t size, file->size());
   if (size == 0) return refuse("is empty. Save the snapshot again");
@@ -42,7 +43,7 @@ base::Error not_bbolt(base::Env& env, const std::string& path) {
   char begin[20] = {};
   ETCDPP_ASSIGN(const std::size_t got, file->read_at(0, begin, sizeof begin));
   if (got == sizeof begin && base::BytesView(begin + 16, 4) == kLmdb)
-    return refuse("is the database of an etcdppd. Run `mvccdump export --bbolt FILE --snapshot` on its data directory, and use that file");
+    return refuse("is the database of an etcdppd. Run " + exchange::command_to_save(path) + ", and use saved.db");
   return refuse("is not a bbolt database, as `snapshot save` writes it");
 }
 
@@ -74,7 +75,7 @@ base::Result<> SnapshotFile::check_hash() const {
                                               "member's database, restore it with --skip-hash-check");
   if (trailer == bolt::Trailer::kWrong)
     return base::Error(Errc::kWrongHash, path_ + " does not have the SHA-256 that is at its end, so some of its bytes are wrong. Use another copy. If there "
-                                                 "is none, run `mvccdump verify` to see the damage, and accept it with --skip-hash-check");
+                                                 "is none, accept it with --skip-hash-check. " + exchange::advice_on_damage(path_));
   return {};
 }
 
@@ -84,7 +85,7 @@ base::Result<SnapshotFacts> SnapshotFile::facts(const Progress& progress) {
     return base::Error(Errc::kDamaged, path_ + " has " + std::to_string(verdict.problem_count) + " faults" +
                                            (verdict.problems.empty() ? "" : "; the first is that page " + std::to_string(verdict.problems.front().page) + " " +
                                                                                 verdict.problems.front().what) +
-                                           ". `mvccdump verify` lists all, and `mvccdump salvage` rescues the rows");
+                                           ". " + exchange::advice_on_damage(path_));
   SnapshotFacts facts;
   facts.size = database_size();
   std::unordered_set<base::Bytes> keys;

@@ -6,34 +6,50 @@
 
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/result.h>
+#include <etcdpp/recovery/volumes.h>
+
+#include "renamings.h"
 
 namespace etcdpp::recovery {
 
-/// The place where a data directory is built before it gets its name.
+/// The places where a data directory and its log are built before they get their names.
 ///
-/// A data directory that does not exist yet is built as `<data-dir>.restoring` and renamed as a whole. An empty one may
-/// be a mount point, which cannot be renamed, so it is filled: its `member` is built in `<data-dir>/restoring`. A log
-/// with a directory of its own is built as `<wal-dir>.restoring`.
+/// A directory that does not exist yet is built in `<directory>.restoring`. One that exists may be a mount point, which
+/// cannot be renamed, and its parent may be read-only. So it is filled from `<directory>/restoring`. A log that will be
+/// on the file system of the data directory, and within it, is built with the data. Any other log has its own place.
 ///
-/// The place has a lock file, so that two restores do not write into one place, and so that nothing is taken for a
-/// leftover that is not one. If two directories have to be renamed, a crash can come between. The lock file therefore
-/// says that both are complete before the first is renamed. What then has its final name, although the other one has
-/// not, belongs to the interrupted restore. Only that is ever removed from a final place.
+/// Each place has a lock file, so that two restores do not write into one place, and so that nothing is taken for a
+/// leftover that is not one. A crash can come between two renamings. The next Staging takes back what has got its
+/// final name by then, if it is unchanged (renamings.h). Nothing else is ever removed from a final place.
 ///
-/// Threads: one. Errors: kExists, kBusy, and those of the system.
+/// Threads: one. Errors: kExists, kBusy, invalid_argument if the log would be in the way of the data, and those of the
+/// system.
 class Staging {
  public:
-  /// Which directory gets its name first, if the log has a directory of its own.
+  /// What gets its name first, if the log and the data cannot get theirs together.
   enum class First { kData, kLog };
 
+  /// Paths of the caller. Either may be empty.
+  struct Neighbours {
+    /// The file from which the directory is made. A leftover that contains it is not removed.
+    std::string source;
+    /// A directory that does not count if it is in the data directory.
+    std::string scratch;
+  };
+
   /// An empty `wal_dir` is `<data_dir>/member/wal`.
-  static base::Result<std::unique_ptr<Staging>> create(base::Env& env, const std::string& data_dir, const std::string& wal_dir, First first);
+  static base::Result<std::unique_ptr<Staging>> create(base::Env& env, const std::string& data_dir,
+                                                       const std::string& wal_dir, First first,
+                                                       const Neighbours& neighbours = {});
+  /// Fails if create() is sure to refuse these directories. It changes nothing.
+  static base::Result<> check(base::Env& env, const std::string& data_dir, const std::string& wal_dir,
+                              const Neighbours& neighbours);
   /// Removes everything unless publish() has succeeded.
   ~Staging();
 
   /// The directories to write to.
-  const std::string& data_dir() const { return place_; }
-  std::string wal_dir() const { return wal_dir_.empty() ? place_ + log_inside_ : unfinished_log(); }
+  const std::string& data_dir() const { return data_.path; }
+  const std::string& wal_dir() const { return unfinished_log_; }
 
   /// Makes the names durable, and gives the directories their final names. Their contents must be on disk.
   base::Result<> publish();
@@ -42,27 +58,39 @@ class Staging {
   const std::vector<std::string>& removed() const { return removed_; }
 
  private:
-  Staging(base::Env& env, const std::string& data_dir, const std::string& wal_dir, First first);
-  std::string unfinished_log() const { return wal_dir_ + ".restoring"; }
-  base::Result<> remove_leftovers();
+  struct Place {
+    std::string path;
+    /// The lock file, for as long as the place has to be removed.
+    std::unique_ptr<base::File> lock;
+  };
+
+  Staging(base::Env& env, const std::string& data_dir, const std::string& wal_dir, First first,
+          const Neighbours& neighbours);
+  /// Where an interrupted restore may have worked. The places of the data come first.
+  std::vector<std::string> possible_places() const;
+  /// The name in the data directory below which the log will be, or nothing if it will be elsewhere.
+  std::string log_branch() const;
+  base::Result<> check_layout() const;
   base::Result<> check_targets() const;
-  base::Result<> take_place();
-  /// Removes what is in a place, and what belongs to it elsewhere. `lock` is the lock file, if there is one.
-  base::Result<> clear(const std::string& place, base::File* lock);
-  base::Result<> publish_data();
-  base::Result<> publish_log();
+  /// Checks that a directory has nothing but the way to the log.
+  base::Result<> check_unused(const std::string& directory, const std::string& advice) const;
+  base::Result<> remove_leftover(const std::string& path);
+  base::Result<> take_places();
+  base::Result<> take(Place& place, const std::string& path);
+  base::Result<> clear(const std::string& path, base::File* lock);
+  /// Adds the renamings after which `to` has what `from` has now.
+  base::Result<> plan(const std::string& from, const std::string& to, std::vector<Renaming>& renamings) const;
 
   base::Env& env_;
-  const std::string data_dir_;
-  /// Empty if the log is in the data directory. `log_inside_` is then its path there.
-  std::string wal_dir_;
-  std::string log_inside_;
+  /// These are real paths.
+  const std::string data_dir_, member_dir_, wal_dir_;
+  const Neighbours neighbours_;
   const First first_;
-  /// Whether the data directory is renamed as a whole.
+  NewDirectories made_;
+  Place data_, log_;
+  std::string unfinished_log_;
+  /// Whether the place of the data becomes the data directory.
   bool whole_ = false;
-  std::string place_;
-  /// The lock file, from take_place() until everything has its final name.
-  std::unique_ptr<base::File> lock_;
   std::vector<std::string> removed_;
 };
 

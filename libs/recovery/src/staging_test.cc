@@ -81,6 +81,34 @@ TEST_CASE("staging: what others have put there since an interrupted attempt is k
   CHECK(env.contents("/disk2/log/0.wal") == "another member's");
 }
 
+TEST_CASE("staging: after a crash between two directories, only the unchanged half of that restore is taken back") {
+  test::FaultEnv env;
+  int renamings = 0;
+  env.on_call = [&](test::FaultEnv::Call call, const std::string&) -> std::optional<std::errc> {
+    renamings += call == test::FaultEnv::Call::kRename;
+    return renamings >= 2 ? std::optional(std::errc::io_error) : std::nullopt;
+  };
+  REQUIRE_FALSE(build(env, Staging::First::kLog));
+  env.on_call = {};
+  env.kill();
+  REQUIRE(env.contents("/disk2/log/0.wal") == "contents");
+  SUBCASE("the next restore names the log of another member") {
+    env.plant("/disk2/other/0.wal", "precious");
+    CHECK(Staging::create(env, "/data/m1", "/disk2/other", Staging::First::kLog).error().code == Errc::kExists);
+    CHECK(env.contents("/disk2/other/0.wal") == "precious");
+  }
+  SUBCASE("a member has written to the log since") {
+    env.plant("/disk2/log/0.wal", "precious");
+    CHECK(build(env, Staging::First::kLog).error().code == Errc::kExists);
+    CHECK(env.contents("/disk2/log/0.wal") == "precious");
+  }
+  SUBCASE("somebody has put a file into the place") {
+    env.plant("/data/m1/restoring/notes", "precious");
+    CHECK(build(env, Staging::First::kLog).error().code == Errc::kExists);
+    CHECK(env.contents("/data/m1/restoring/notes") == "precious");
+  }
+}
+
 TEST_CASE("staging: two restores do not write into one place") {
   test::FaultEnv env;
   const auto first = Staging::create(env, "/data/m1", "", Staging::First::kData);

@@ -6,13 +6,16 @@
 #include <vector>
 
 #include <etcdpp/backend/database_file.h>
+#include <etcdpp/base/shell_command.h>
 #include <etcdpp/bolt/file_writer.h>
 #include <etcdpp/exchange/export.h>
 #include <etcdpp/inspect/database/source.h>
 #include <etcdpp/inspect/log/records.h>
 #include <etcdpp/recovery/errc.h>
+#include <etcdpp/recovery/volumes.h>
 #include <etcdpp/wal/layout.h>
 
+#include "paths.h"
 #include "stopped_member.h"
 
 namespace etcdpp::recovery {
@@ -84,13 +87,22 @@ base::Result<> write_with_version(base::Env& env, Source& source, const MetaRows
 }  // namespace
 
 base::Result<MigratedStorage> migrate_storage(base::Env& env, const std::string& data_dir, StorageVersion target, bool force, base::ProgressBar& progress) {
+  return migrate_storage(env, data_dir, "", target, force, progress);
+}
+
+base::Result<MigratedStorage> migrate_storage(base::Env& env, const std::string& data_dir, const std::string& wal_dir, StorageVersion target, bool force,
+                                              base::ProgressBar& progress) {
   const std::string path = wal::snap_directory(data_dir) + "/db";
-  if (!env.exists(path) && env.exists(backend::database_path(data_dir)))
+  if (!env.exists(path) && env.exists(backend::database_path(data_dir))) {
+    base::ShellCommand back("etcdppctl");
+    back.word("migrate").flag("--to-etcd", data_dir);
+    if (!wal_dir.empty()) back.flag("--wal-dir", wal_dir);
     return base::Error(Errc::kNoData, data_dir + " has a database of etcdpp, whose version follows that of the cluster. To go back to an older etcd, run `etcdppctl downgrade enable " + target.text() +
-                                          "` while the cluster runs, and then `etcdppctl migrate --to-etcd " + data_dir + "`");
+                                          "` while the cluster runs, and then `" + back.text() + "`");
+  }
   if (!env.exists(path)) return base::Error(Errc::kNoData, "there is no database of etcd at " + path);
-  const std::string wal_dir = wal::wal_directory(data_dir);
-  ETCDPP_ASSIGN(const auto lock, lock_stopped_member(env, wal_dir));
+  const std::string log = wal_dir.empty() ? wal::wal_directory(data_dir) : wal_dir;
+  ETCDPP_ASSIGN(const auto lock, lock_stopped_member(env, log));
   ETCDPP_ASSIGN(const auto source, inspect::database::open_bolt_source(env, path));
   ETCDPP_ASSIGN(const auto foreign, source->foreign_buckets());
   MetaRows meta;
@@ -101,16 +113,15 @@ base::Result<MigratedStorage> migrate_storage(base::Env& env, const std::string&
   ETCDPP_ASSIGN(const StorageVersion before, present_version(path, meta));
   MigratedStorage migrated{.before = before, .after = target};
   if (before == target) return migrated;
-  ETCDPP_ASSIGN(const unsigned needed, inspect::log::version_for_log(env, wal_dir));
+  ETCDPP_ASSIGN(const unsigned needed, inspect::log::version_for_log(env, log));
   migrated.forced = obstacle(before, target, {needed / 100, needed % 100});
   if (!migrated.forced.empty() && !force) return base::Error(Errc::kNewerVersion, migrated.forced);
   if (!foreign.empty()) return base::Error(Errc::kNewerVersion, path + " has a bucket that no etcd up to 3.7 knows (" + base::printable(foreign.front()) + "), and it would be lost");
 
-  const std::string unfinished = path + ".migrated";
-  if (env.exists(unfinished)) ETCDPP_TRY(env.remove(unfinished));
+  // If the file is a link to another disk, the data stay there.
+  const std::string file = real_path(env, path), unfinished = unused_name(env, file + ".migrated");
   ETCDPP_TRY(write_with_version(env, *source, meta, target, unfinished, progress));
-  ETCDPP_TRY(env.rename(unfinished, path));
-  ETCDPP_TRY(env.sync_directory(wal::snap_directory(data_dir)));
+  ETCDPP_TRY(replace_file(env, unfinished, file));
   return migrated;
 }
 

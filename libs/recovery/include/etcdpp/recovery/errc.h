@@ -33,6 +33,8 @@ enum class Errc {
   kOtherCluster,
   /// The files do not contain enough to restore the requested revision or time.
   kUnreachable,
+  /// The state is not the one that the other members of the new cluster have got.
+  kOtherState,
 };
 
 std::error_code make_error_code(Errc code);

@@ -17,6 +17,8 @@ struct ConvertedForEtcd {
   std::string storage_version{};
   /// Where the database of etcdpp is now, or would be.
   std::string kept{};
+  /// An etcd that was started on the directory by mistake has left an empty database. This is where it is now, or would be.
+  std::string empty_database{};
 };
 
 /// Turns the data directory of a stopped member of etcdpp into one for etcd, which continues as the same member on the same log
@@ -24,10 +26,11 @@ struct ConvertedForEtcd {
 ///
 /// First, the database is written to `member/snap/db`. Until that file is complete and durable, the directory still belongs to etcdpp.
 /// Second, the folder `member/etcdpp` is renamed to `member/etcdpp.kept-<index>`. After a crash between the two steps, either server can
-/// start, and the next call does only the second step. With `dry_run`, everything is read, and nothing is written.
+/// start, and the next call does only the second step. If the folder is a mount point, the database in it is renamed instead.
+/// With `dry_run`, everything is read, and nothing is written.
 ///
-/// `wal_dir` is empty if the log is in the data directory. Threads: one. Errors: kRunning, kDamaged, kExists if there is another database of etcd, kNoData if
-/// there is none of etcdpp, and those of the system.
+/// `wal_dir` is empty if the log is in the data directory. Threads: one. Errors: kRunning, kDamaged, kExists if there is a database of etcd with other data (the message says which one to keep),
+/// kNoData if there is none of etcdpp, and those of the system.
 base::Result<ConvertedForEtcd> convert_for_etcd(base::Env& env, const std::string& data_dir, const std::string& wal_dir, bool dry_run, base::ProgressBar& progress);
 
 }  // namespace etcdpp::recovery

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -13,11 +14,13 @@
 
 namespace etcdpp::recovery {
 
-/// The state to restore, given as a revision or as a time. Both may be empty.
+/// The state to restore, given as a revision, a time or an entry. All may be empty.
 struct WantedState {
   std::optional<std::int64_t> revision{};
   /// In milliseconds since 1970.
   std::optional<std::int64_t> time{};
+  /// The last entry to apply. It decides, even if there is a revision as well.
+  std::optional<raft::Index> index{};
 };
 
 /// What archives say about the times of entries.
@@ -40,12 +43,15 @@ struct History {
   Times times;
   /// What is not used, and why, in whole sentences.
   std::vector<std::string> left_out;
+  /// The last moment of each chapter, by MemberFiles::directory.
+  std::map<std::string, wal::Moment> last_moments{};
 };
 
 /// Looks at archives, data directories, log directories and databases, in any mixture. `etcdppctl restore` begins with this.
 ///
 /// Everything is only read. A member may be running: its log is read to its current end, and its database is left out. If a member has
 /// started over without its data, only the chapters that it has archived since then count. To use an older chapter, pass its own path.
+/// If a data directory or a log is among the paths, and an archive has chapters of its cluster, those of other clusters are left out.
 /// `scratch` is a directory of the caller, as for survey(). kNeeded makes symbolic links in it, so it must then be on a real disk.
 /// Errors: kNoData if a path contains no such files, kOtherCluster if the files belong to different clusters, and those of the system.
 base::Result<History> read_history(base::Env& env, const std::vector<std::string>& paths, const WantedState& wanted, ReadOf how_much, const std::string& scratch,

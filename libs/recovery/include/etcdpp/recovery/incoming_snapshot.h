@@ -7,6 +7,7 @@
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/result.h>
+#include <etcdpp/base/temporary.h>
 #include <etcdpp/base/worker.h>
 #include <etcdpp/bolt/sha256.h>
 
@@ -16,8 +17,8 @@ namespace etcdpp::recovery {
 ///
 /// The stream of Maintenance.Snapshot is a bbolt database, followed by the SHA-256 of it. The file gets both. It is named
 /// `<path>.part` until finish() returns; then it is complete, durable, and has its final name. If the object is
-/// destroyed earlier, it removes the file. After a crash, the `.part` file remains, and the next attempt replaces it. As
-/// in etcd, an existing file with the final name is replaced.
+/// destroyed earlier, it removes the file. After a crash, the `.part` file remains. It may be all that somebody has,
+/// so the next attempt takes another name (base::TemporaryFile). As in etcd, an existing file with the final name is replaced.
 ///
 /// Threads: one, and a second one that syncs what has been written while more arrives. Otherwise, the disk would have to
 /// write the whole file at the end. Memory: 1 MiB. Errors: kNotASnapshot and kWrongHash, and those of the system.
@@ -27,27 +28,27 @@ class IncomingSnapshot {
   static base::Result<std::unique_ptr<IncomingSnapshot>> create(base::Env& env, const std::string& path, bool threads = true);
   ~IncomingSnapshot();
 
-  /// `<path>.part`.
+  /// `<path>.part`: the name of the unfinished file, unless something else has it.
   static std::string partial_path(const std::string& path) { return path + ".part"; }
+  /// The name that the unfinished file has got.
+  const std::string& unfinished_path() const { return file_.path(); }
 
   base::Result<> add(base::BytesView bytes);
   base::Result<> finish();
   std::uint64_t bytes() const { return written_ + gathered_.size(); }
 
  private:
-  IncomingSnapshot(base::Env& env, std::string path, std::unique_ptr<base::File> file);
+  IncomingSnapshot(std::string path, base::TemporaryFile file);
   base::Result<> flush();
   base::Result<> sync_early();
 
-  base::Env& env_;
   const std::string path_;
-  std::unique_ptr<base::File> file_;
+  base::TemporaryFile file_;
   base::Bytes gathered_;
   std::uint64_t written_ = 0;
   bolt::Sha256 sha_;
   /// The newest bytes, up to the size of a digest. They are not hashed yet, because they may be the digest.
   base::Bytes tail_;
-  bool finished_ = false;
 
   /// The second thread has a handle of its own for the same file.
   std::unique_ptr<base::File> synced_file_;

@@ -44,12 +44,16 @@ class MemberDirectory {
   struct Options {
     base::Env& env;
     const base::Clock& clock;
-    /// Must be absent or empty.
+    /// Must be absent or empty. It may be a mount point or a link. `lost+found` and an empty log directory do not count.
     std::string data_dir;
-    /// This directory must not exist. If the string is empty, the log is in the data directory.
+    /// Must be absent or empty, too. If the string is empty, the log is in the data directory.
     std::string wal_dir;
     NewMember member;
     Format format = Format::kEtcdpp;
+    /// The file from which the rows come. It is never taken for a part of a leftover.
+    std::string source{};
+    /// A directory of the caller, which may be in `data_dir`.
+    std::string scratch{};
   };
   static base::Result<std::unique_ptr<MemberDirectory>> create(const Options& options);
   ~MemberDirectory();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,10 @@ struct RestoreOptions {
   bool dry_run = false;
   /// Whether to compute the hash in a second thread. The result is the same.
   bool threads = true;
+  /// Restored::state_hash of another member of the new cluster. Any other state is refused with kOtherState.
+  std::optional<std::uint32_t> expected_state_hash{};
+  /// A directory of the caller, which may be in `data_dir`.
+  std::string scratch{};
 };
 
 /// What was restored.
@@ -52,6 +57,9 @@ struct Restored {
   std::vector<std::string> foreign_buckets;
   /// What an interrupted restore had left behind. It has been removed.
   std::vector<std::string> removed_leftovers;
+  /// A checksum of all that the members of a cluster must agree on: keys with their history, revisions, leases, alarms,
+  /// users and roles. It does not depend on the member or on the format.
+  std::uint32_t state_hash = 0;
 };
 
 /// Creates the data directory of a member of a new cluster from a saved snapshot (`snapshot restore`).
@@ -63,5 +71,9 @@ struct Restored {
 /// Errors: those of SnapshotFile, NewMember and MemberDirectory; kNewerVersion and kRevisionTooLarge; exchange::Errc::kBadRow for a row
 /// that no member could read.
 base::Result<Restored> restore(const RestoreOptions& options, const Progress& progress = {});
+
+/// Fails as restore() would if the flags or the directories are sure to be refused. It changes nothing. Call it before
+/// long work that makes the snapshot.
+base::Result<> check_restore(const RestoreOptions& options);
 
 }  // namespace etcdpp::recovery

@@ -36,5 +36,8 @@ struct MigratedStorage {
 /// one of them complete. Threads: one. Errors: kRunning, kNoData for a database without term and version, kNewerVersion for a refusal, and
 /// those of the database and the system. A data directory of etcdpp is refused, because its version follows that of the cluster.
 base::Result<MigratedStorage> migrate_storage(base::Env& env, const std::string& data_dir, StorageVersion target, bool force, base::ProgressBar& progress);
+/// The same for a member with --wal-dir. An empty `wal_dir` means that the log is in the data directory.
+base::Result<MigratedStorage> migrate_storage(base::Env& env, const std::string& data_dir, const std::string& wal_dir, StorageVersion target, bool force,
+                                              base::ProgressBar& progress);
 
 }  // namespace etcdpp::recovery

@@ -1,0 +1,108 @@
+"""What the tests of restores have in common: a working directory, a saved member, and commands that run in a shell."""
+
+import hashlib
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+
+from member import ENV, Member, check, end
+
+CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
+MVCCDUMP = os.path.join(os.path.dirname(SERVER), "mvccdump")
+WORK = os.path.realpath(tempfile.mkdtemp(prefix="etcdpp-restoring-"))
+SHELL_ENV = ENV | {"PATH": ":".join([os.path.dirname(CTL), os.path.dirname(SERVER), os.environ["PATH"]])}
+# In seconds. The machine may be busy.
+PATIENCE = 120
+processes = []
+
+
+def at(*names):
+    return os.path.join(WORK, *names)
+
+
+def run(*command, cwd=WORK):
+    """The exit code, and all that the command has printed."""
+    done = subprocess.run(
+        command, cwd=cwd, env=SHELL_ENV, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=PATIENCE, check=False
+    )
+    return done.returncode, done.stdout.decode(errors="replace")
+
+
+def succeeds(what, *command, cwd=WORK):
+    code, text = run(*command, cwd=cwd)
+    check(what, code == 0, text)
+    return text
+
+
+def printed(text, program):
+    """The commands that stand on lines of their own."""
+    return re.findall(rf"^  ({program} .*)$", text, re.MULTILINE)
+
+
+def start(directory, flags=(), server=SERVER, **options):
+    member = Member(CTL, server, directory, flags, log_folder=WORK, **options)
+    processes.append(member.process)
+    return member
+
+
+def save_member(name, keys=("a", "b"), flags=()):
+    """Leaves the data directory `name` of a stopped member, and its snapshot `<name>.db`."""
+    member = start(at(name), flags).must_be_ready()
+    for key in keys:
+        member.ctl("put", key, "value")
+    check("a snapshot is saved", member.ctl("snapshot", "save", at(name + ".db"))[0] == 0)
+    member.end()
+
+
+def dump(command, path):
+    return [
+        json.loads(line) for line in succeeds(f"mvccdump {command}", MVCCDUMP, command, "-o", "json", path).splitlines()
+    ]
+
+
+def keys_in(path):
+    return [row["key"] for row in dump("export", path)]
+
+
+def serves_keys(what, directory, keys, flags=(), server=SERVER):
+    member = start(directory, flags, server)
+    got = member.ctl("get", "", "--prefix", "--keys-only")[1].split() if member.ready else member.log()
+    check(f"{what}: the member serves its keys", got == list(keys), got)
+    member.end()
+    return member
+
+
+def write(path, text="somebody else's"):
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    with open(path, "w", encoding="utf-8") as file:
+        file.write(text)
+
+
+def contents(directory):
+    """Each name in a tree, with the hash of its file."""
+    found = {}
+    for folder, folders, names in os.walk(directory):
+        found |= {os.path.join(folder, name): None for name in folders}
+        for name in names:
+            with open(os.path.join(folder, name), "rb") as file:
+                found[file.name] = hashlib.sha256(file.read()).hexdigest()
+    return found
+
+
+def run_parts(*parts):
+    try:
+        for part in parts:
+            begin = time.monotonic()
+            part()
+            print(f"{part.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
+    finally:
+        for process in processes:
+            process.kill()
+            process.wait()
+        shutil.rmtree(WORK, ignore_errors=True)
+    end()
