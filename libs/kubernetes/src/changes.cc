@@ -100,7 +100,7 @@ void star_differences(const Node& first, const Node& second, Node& starred) {
     const Node* before = first.find(field);
     const Node* after = second.find(field);
     Node* shown = starred.find(field);
-    if (!before || !after || !after->map() || !shown) continue;
+    if (!before || !after || !after->map() || !shown || !shown->map()) continue;
     for (const Member& member : *after->map()) {
       const Node* old = before->find(member.name);
       if (old && !(*old == member.node)) *shown->find(member.name) = "*** (changed)";

@@ -28,6 +28,13 @@ bool is_empty(const Node& node) {
   return node.is_null();
 }
 
+/// Whether a field that types.txt does not have says nothing: it is empty, or a message of empty fields.
+bool is_blank(const Node& node) {
+  if (const Node::List* items = node.list()) return std::ranges::all_of(*items, is_blank);
+  if (const Node::Map* members = node.map()) return std::ranges::all_of(*members, is_blank, &Member::node);
+  return is_empty(node) || (node.text() && *node.text() == "0x0000000000000000");
+}
+
 /// JSON does not distinguish 5 from 5.0, so whole numbers are written without an exponent.
 Node number_node(double number) {
   constexpr double kExact = 9e18;
@@ -108,6 +115,9 @@ void ObjectDecoder::add_fields(const Message& type, base::BytesView bytes, Node:
     if (field.presence == Presence::kInline && slot.node.map()) std::ranges::move(*slot.node.map(), std::back_inserter(out));
     else out.push_back({std::string(field.name), std::move(slot.node)});
   }
+  // Go writes every field that is not a pointer, so objects of older versions have all fields that were removed since.
+  // In an object of an unknown kind, a zero may mean something.
+  if (&type != &Types::all().any_object()) std::erase_if(unknown, [](const auto& each) { return is_blank(each.second); });
   append(std::move(unknown), out);
 }
 

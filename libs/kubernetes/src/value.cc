@@ -16,6 +16,8 @@ namespace {
 
 constexpr base::BytesView kMagic("k8s\0", 4);
 constexpr base::BytesView kEncryptedPrefix = "k8s:enc:";
+constexpr base::BytesView kCborMagic = "\xd9\xd9\xf7";
+constexpr base::BytesView kKeysOfSecrets = "/registry/secrets/";
 constexpr const char* kStars = "***";
 
 /// apimachinery.pkg.runtime.Unknown, which contains every object that is stored as protobuf.
@@ -82,8 +84,42 @@ Value read_encrypted(base::BytesView rest) {
 }
 
 void star_members(Node* map) {
-  if (!map || !map->map()) return;
+  if (!map || map->is_null()) return;
+  if (!map->map()) {
+    *map = kStars;
+    return;
+  }
   for (Member& member : *map->map()) member.node = kStars;
+}
+
+/// Whether a text has the member `"kind": "Secret"`. It need not be valid JSON.
+bool names_kind_secret(base::BytesView text) {
+  constexpr base::BytesView kName = "\"kind\"";
+  for (std::size_t at = text.find(kName); at != base::BytesView::npos; at = text.find(kName, at + 1)) {
+    const std::size_t value = text.find_first_not_of(": \t\r\n", at + kName.size());
+    if (value != base::BytesView::npos && text.substr(value).starts_with("\"Secret\"")) return true;
+  }
+  return false;
+}
+
+bool is_secret(const Node& object) {
+  const Node* kind = object.find("kind");
+  return kind && kind->text() && *kind->text() == "Secret";
+}
+
+void star_contents(Node& object) {
+  if (!object.map()) return;
+  for (Member& member : *object.map()) {
+    const bool unknown = member.name.find_first_not_of("0123456789") == std::string::npos;
+    if (unknown || member.name == "data" || member.name == "stringData") star_members(&member.node);
+  }
+  Node* metadata = object.find("metadata");
+  Node* annotations = metadata ? metadata->find("annotations") : nullptr;
+  if (!annotations || !annotations->map()) return;
+  for (Member& annotation : *annotations->map()) {
+    const std::string* text = annotation.node.text();
+    if (annotation.name == "kubectl.kubernetes.io/last-applied-configuration" || (text && names_kind_secret(*text))) annotation.node = kStars;
+  }
 }
 
 }  // namespace
@@ -101,20 +137,28 @@ Value read_value(base::BytesView value) {
 }
 
 void star_secrets(Node& object) {
-  const Node* kind = object.find("kind");
-  if (!kind || !kind->text() || *kind->text() != "Secret") return;
-  star_members(object.find("data"));
-  star_members(object.find("stringData"));
-  Node* metadata = object.find("metadata");
-  Node* annotations = metadata ? metadata->find("annotations") : nullptr;
-  Node* applied = annotations ? annotations->find("kubectl.kubernetes.io/last-applied-configuration") : nullptr;
-  if (applied) *applied = kStars;
+  if (is_secret(object)) star_contents(object);
+}
+
+bool may_hold_secret(base::BytesView key, base::BytesView value) {
+  if (value.starts_with(kEncryptedPrefix)) return false;
+  if (key.starts_with(kKeysOfSecrets)) return true;
+  // The API server may have another prefix than /registry.
+  if (value.starts_with(kMagic)) {
+    const Envelope envelope = read_envelope(value.substr(kMagic.size()));
+    return envelope.kind == "Secret" || !envelope.valid;
+  }
+  if (value.starts_with(kCborMagic)) return key.contains("/secrets/");
+  if (!value.starts_with('{') || !names_kind_secret(value)) return false;
+  // Other objects may refer to a Secret by its kind.
+  const Value read = read_value(value);
+  return read.what != Value::What::kObject || is_secret(read.object);
 }
 
 Node describe(base::BytesView key, base::BytesView value, Secrets secrets) {
   Value read = read_value(value);
   if (read.what == Value::What::kObject) {
-    if (secrets == Secrets::kStarred) star_secrets(read.object);
+    if (secrets == Secrets::kStarred && (is_secret(read.object) || key.starts_with(kKeysOfSecrets))) star_contents(read.object);
     return std::move(read.object);
   }
   Node out;
@@ -130,7 +174,8 @@ Node describe(base::BytesView key, base::BytesView value, Secrets secrets) {
     // Nobody knows whether this is a Secret.
     if (secrets == Secrets::kStarred) return out;
   }
-  if (base::is_utf8(value)) out.add("value", value);
+  if (secrets == Secrets::kStarred && may_hold_secret(key, value)) out.add("value", kStars);
+  else if (base::is_utf8(value)) out.add("value", value);
   else out.add("valueBase64", base::base64(value));
   return out;
 }

@@ -90,6 +90,28 @@ TEST_CASE("kubernetes: fields and kinds of a newer version are shown by number")
         "  name: web\n");
 }
 
+TEST_CASE("kubernetes: empty fields that older versions wrote are left out, at any depth") {
+  const std::string blank_message = field(1, "") + field(2, field(1, 0));
+  const std::string metadata = field(1, "web") + field(15, "") + field(16, blank_message);
+  const std::string old_service = field(1, metadata) + field(2, field(15, "") + field(90, 0)) + field(80, "") + field(80, "");
+  CHECK(shown(stored("v1", "Service", old_service)) == shown(stored("v1", "Service", field(1, field(1, "web")) + field(2, ""))));
+  CHECK(shown(stored("v1", "ConfigMap", field(1, field(15, "cluster")))).contains("\"15\": cluster\n"));
+  CHECK(shown(stored("old.k8s.io/v1", "Gadget", field(1, metadata) + field(2, 0))) == "\"2\": 0\napiVersion: old.k8s.io/v1\nkind: Gadget\nmetadata:\n  name: web\n");
+}
+
+TEST_CASE("kubernetes: what may hold a Secret") {
+  const std::string secret = stored("v1", "Secret", field(2, field(1, "user") + field(2, "shop")) + field(9, "hidden"));
+  CHECK(may_hold_secret("/other/s", secret));
+  CHECK(may_hold_secret("/other/s", secret.substr(0, secret.size() - 9)));
+  CHECK(may_hold_secret("/other/s", R"({"kind" : "Secret","data":{"cut)"));
+  CHECK(may_hold_secret("/registry/secrets/a/b", "anything"));
+  CHECK_FALSE(may_hold_secret("/registry/secrets/a/b", "k8s:enc:aescbc:v1:key1:\x01"));
+  CHECK_FALSE(may_hold_secret("/app/secrets/a", "plain"));
+  CHECK_FALSE(may_hold_secret("/registry/x", stored("v1", "Pod", "")));
+  CHECK_FALSE(may_hold_secret("/registry/x", R"({"apiVersion":"a/v1","kind":"Gateway","ref":{"kind":"Secret"}})"));
+  CHECK_FALSE(to_yaml(describe("/other/s", secret, Secrets::kStarred)).contains("hidden"));
+}
+
 TEST_CASE("kubernetes: the special types") {
   const auto pod_with = [](base::BytesView probe) { return stored("v1", "Pod", field(2, field(2, field(1, "c") + field(10, probe)))); };
   // The port of an HTTP probe is a number or a name.

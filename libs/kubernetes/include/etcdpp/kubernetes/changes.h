@@ -34,6 +34,7 @@ class ValueHistory {
   void begin_after(base::BytesView value) { last_ = base::Bytes(value); }
   /// The key was deleted, so its next value is shown in full.
   void erase() { last_.reset(); }
+  Secrets secrets() const { return secrets_; }
 
  private:
   const base::Bytes key_;

@@ -29,15 +29,21 @@ struct Value {
   std::string problem;
 };
 
-/// Decodes the value of a key. Fields that this version does not know are shown under their number in protobuf.
+/// Decodes the value of a key. Fields that this version does not know are shown under their number in protobuf,
+/// unless they are empty: older versions wrote fields that have since been removed into every object.
 Value read_value(base::BytesView value);
 
 /// Whether the contents of Secrets are shown, or stars in their place.
 enum class Secrets { kStarred, kShown };
 
-/// Replaces the contents of a Secret by stars. They are in `data`, in `stringData`, and in the annotation in which
-/// `kubectl apply` remembers the whole object. Other objects stay as they are.
+/// Replaces the contents of a Secret by stars. They are in `data`, in `stringData`, and in the annotations in which
+/// `kubectl apply` and similar tools remember the whole object. Fields of the Secret that this version does not know are
+/// starred too. Other objects stay as they are.
 void star_secrets(Node& object);
+
+/// Whether the bytes of a value may show the contents of a Secret, even if the value is damaged or has an encoding that
+/// read_value() does not know. An encrypted value shows nothing. This is much quicker than read_value().
+bool may_hold_secret(base::BytesView key, base::BytesView value);
 
 /// The document that a tool shows for a key: the object alone, so that kubectl accepts it. If the value is something
 /// else, the document has the key, and the value as a string, or in base64 if it is not text.
