@@ -4,6 +4,7 @@
 
 #include <etcdpp/backend/page_reader.h>
 
+#include <algorithm>
 #include <cstring>
 
 #include <etcdpp/backend/errc.h>
@@ -212,6 +213,8 @@ base::Result<> PageReader::scan(std::string_view tree_name, base::BytesView firs
   base::Bytes from(first);
   std::vector<std::pair<base::Bytes, base::Bytes>> rows;
   int tries = 0;
+  // The chunks begin small, because the visitor may want only one row.
+  std::size_t most_rows = 1;
   for (bool more = true; more;) {
     rows.clear();
     auto read_chunk = [&]() -> base::Result<bool> {
@@ -223,7 +226,7 @@ base::Result<> PageReader::scan(std::string_view tree_name, base::BytesView firs
       auto there = cursor.seek(from);
       for (; there && *there; there = cursor.next()) {
         ETCDPP_ASSIGN(const base::BytesView stored, cursor.value(room));
-        if ((rows.size() >= kChunkRows || bytes >= kChunkBytes) && !(continues && continues(cursor.key(), stored))) break;
+        if ((rows.size() >= most_rows || bytes >= kChunkBytes) && !(continues && continues(cursor.key(), stored))) break;
         rows.emplace_back(cursor.key(), stored);
         bytes += cursor.key().size() + stored.size();
       }
@@ -233,12 +236,13 @@ base::Result<> PageReader::scan(std::string_view tree_name, base::BytesView firs
     ETCDPP_ASSIGN(const bool still, in_place());
     if (!still) {
       // A commit has overwritten the chunk. Newer rows are just as good, so the next attempt reads those.
-      if (++tries > kChunkTries) return base::Error(Errc::kDamaged, path() + ": the file is being written too fast to be read; stop the member, or read a copy");
+      if (++tries > kChunkTries) return base::Error(std::make_error_code(std::errc::device_or_resource_busy), path() + ": the file is being written too fast to be read; stop the member, or read a copy");
       ETCDPP_TRY(read_metas());
       continue;
     }
     ETCDPP_TRY(chunk);
     tries = 0;
+    most_rows = std::min(2 * most_rows, kChunkRows);
     more = *chunk;
     if (more) {
       from = rows.back().first;

@@ -424,11 +424,15 @@ class Salvage {
 
 }  // namespace
 
+PlaceInTree place_in_tree(Bucket bucket, base::BytesView key) {
+  if (bucket == Bucket::kKey) return {"key", base::Bytes(key)};
+  return {"small", small_tree_key(bucket, key)};
+}
+
 bool SalvageReport::may_have_lost(Bucket bucket, base::BytesView key) const {
-  const std::string tree = bucket == Bucket::kKey ? "key" : "small";
-  const base::Bytes in_tree = bucket == Bucket::kKey ? base::Bytes(key) : small_tree_key(bucket, key);
+  const PlaceInTree place = place_in_tree(bucket, key);
   return std::any_of(losses.begin(), losses.end(), [&](const SalvageLoss& loss) {
-    return loss.tree.empty() || (loss.tree == tree && in_tree >= loss.first && (!loss.end || in_tree < *loss.end));
+    return loss.tree.empty() || (loss.tree == place.tree && place.key >= loss.first && (!loss.end || place.key < *loss.end));
   });
 }
 

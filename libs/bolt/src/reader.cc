@@ -144,6 +144,8 @@ base::Result<> Reader::scan(base::BytesView bucket_name, base::BytesView first, 
   std::unique_ptr<Cursor> cursor;
   bool there = false;
   int tries = 0;
+  // The parts begin small, because the visitor may want only one row.
+  std::size_t part_rows = 1;
   const auto read_part = [&]() -> base::Result<> {
     if (!cursor) {
       ETCDPP_ASSIGN(const auto bucket, find_bucket(bucket_name));
@@ -154,7 +156,7 @@ base::Result<> Reader::scan(base::BytesView bucket_name, base::BytesView first, 
       cursor = std::make_unique<Cursor>(*pages_, *bucket);
       ETCDPP_ASSIGN(there, cursor->seek(from));
     }
-    const std::size_t most_rows = std::max<std::size_t>(kPartRows >> std::min(tries, 8), 16);
+    const std::size_t most_rows = std::min(part_rows, std::max<std::size_t>(kPartRows >> std::min(tries, 8), 16));
     while (there && part.rows() < most_rows && part.bytes() < kPartBytes) {
       if (cursor->is_bucket()) return pages_->damaged(cursor->page(), cursor->offset(), "has a bucket among the rows");
       part.add(cursor->key(), cursor->value());
@@ -178,6 +180,7 @@ base::Result<> Reader::scan(base::BytesView bucket_name, base::BytesView first, 
     for (std::size_t i = 0; i < part.rows(); ++i) ETCDPP_TRY(visit(part.key(i), part.value(i)));
     ETCDPP_TRY(read);
     tries = 0;
+    part_rows = std::min(2 * part_rows, kPartRows);
     if (part.rows() > 0) {
       from = part.key(part.rows() - 1);
       from += '\0';

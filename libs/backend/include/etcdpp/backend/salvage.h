@@ -51,6 +51,13 @@ struct SalvageReport {
   bool may_have_lost(Bucket bucket, base::BytesView key) const;
 };
 
+/// The name of the tree that stores a row, and the key that the row has there. SalvageLoss uses both.
+struct PlaceInTree {
+  const char* tree;
+  base::Bytes key;
+};
+PlaceInTree place_in_tree(Bucket bucket, base::BytesView key);
+
 /// salvage() finds every row with a right checksum in a damaged database, even without a valid meta page. Its first
 /// pass visits the rows that the trees still reach. If something is lost, a second pass visits the rows on leaf pages
 /// outside the trees, and the caller picks those that were lost. The file is read without LMDB and without locks.
