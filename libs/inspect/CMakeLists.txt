@@ -15,6 +15,8 @@ etcdpp_add_library(inspect
     src/database/row_check.cc src/database/row_guess.cc src/database/row_text.cc src/database/salvage_command.cc src/database/source.cc
     src/database/spill.cc src/database/stats_command.cc src/database/verify_command.cc
     src/database/key_change.cc src/hot_prefixes.cc
+    src/database/excerpt.cc src/database/history_difference.cc src/database/log_ahead.cc src/database/lost_ranges.cc
+    src/database/older_commit.cc src/database/one_commit.cc
   DEPS etcdpp::base etcdpp::wal etcdpp::bolt etcdpp::backend etcdpp::mvcc etcdpp::exchange etcdpp::kubernetes
   PRIVATE_DEPS etcdpp::proto etcdpp::messages fmt::fmt nlohmann_json::nlohmann_json)
 
@@ -26,4 +28,5 @@ target_include_directories(inspect_log_test PRIVATE src/log)
 
 etcdpp_add_test(inspect_database_test
   SOURCES src/database/commands_test.cc src/database/damage_test.cc src/database/lost_tree_test.cc src/database/samples_test.cc
+    src/database/answers_test.cc
   DEPS etcdpp::inspect etcdpp_test_support nlohmann_json::nlohmann_json)

@@ -2,9 +2,11 @@
 // runs a command, which prints tables or JSON.
 
 #include <algorithm>
+#include <chrono>
 #include <csignal>
 #include <iostream>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include <CLI/CLI.hpp>
@@ -15,6 +17,7 @@
 #include <etcdpp/bolt/errc.h>
 #include <etcdpp/inspect/database/command.h>
 
+#include "caveats.h"
 #include "completion.h"
 
 namespace {
@@ -25,8 +28,8 @@ using database::Exit;
 
 constexpr const char* kAbout =
     "Shows the contents of a database of etcdpp (LMDB) or etcd (bbolt). It takes no lock, and writes only the files that you\n"
-    "name for salvage and export. You can use it on the directory of a running member; its rows may then belong to different\n"
-    "commits, a few seconds apart.";
+    "name for salvage and export. You can use it on the directory of a running member: each answer is then that of one\n"
+    "commit. If the log beside a database has later writes, a note on standard error says so.";
 constexpr const char* kFooter = R"(PATH is a data directory of etcdpp or etcd, a database file in it, or a saved snapshot. It may also come before the
 command. A PATH without a command means `meta PATH`.
 
@@ -39,6 +42,7 @@ Examples:
   mvccdump keys --prefix /registry/pods/ default.etcd   generations of keys: created, modified, deleted
   mvccdump get --rev 120 default.etcd foo               a key at an earlier revision; --raw prints only the value
   mvccdump ls --rev 120 --prefix /registry/ default.etcd
+  mvccdump ls --deleted --prefix /registry/ default.etcd                  the keys that are deleted, and when
   mvccdump get -o yaml default.etcd /registry/deployments/shop/web        an object of Kubernetes
   mvccdump history -o yaml default.etcd /registry/deployments/shop/web    which of its fields changed, and when
   mvccdump get -o yaml --deleted --salvage broken.db /registry/deployments/shop/web | kubectl apply -f -
@@ -47,10 +51,12 @@ Examples:
   mvccdump buckets -o json default.etcd                 every row without decoding, in hexadecimal
   mvccdump export default.etcd > keys.jsonl             the keys, one JSON object per line
   mvccdump export --bbolt etcd.db --snapshot default.etcd && etcdppctl snapshot restore etcd.db
+  mvccdump export --bbolt shop.db --snapshot --rev 120 --prefix /shop/ default.etcd    a snapshot of a part
   mvccdump salvage broken.db rescued.db                 writes every readable row into a new bbolt database
   source <(mvccdump completion bash)
 
-With -o yaml, the contents of Secrets are starred unless you add --show-secrets. In JSON, a key or value is a string if it is valid UTF-8. Otherwise it is hexadecimal, and its name is `<name>_hex`.
+Tables and YAML star the contents of Secrets unless you add --show-secrets. JSON, --raw and --bbolt always have all bytes.
+In JSON, a key or value is a string if it is valid UTF-8. Otherwise it is hexadecimal, and its name is `<name>_hex`.
 
 Exit codes:
   0  success; for verify: nothing is damaged
@@ -67,7 +73,7 @@ int complain(std::string_view what, Exit code) {
 Exit code_of(const base::Error& error) {
   const auto is = [&](auto code) { return error.code == make_error_code(code); };
   if (is(backend::Errc::kDamaged) || is(backend::Errc::kCorrupt) || is(bolt::Errc::kDamaged) || is(bolt::Errc::kTooLarge)) return Exit::kDamage;
-  if (is(bolt::Errc::kBusy)) return Exit::kNoVerdict;
+  if (database::is_overtaken(error)) return Exit::kNoVerdict;
   return Exit::kCannot;
 }
 
@@ -83,16 +89,16 @@ constexpr Command kCommands[] = {
     {"get", "one key as it was at a revision", database::get_command},
     {"ls", "the keys that existed at a revision", database::ls_command},
     {"history", "every change of one key", database::history_command},
-    {"diff", "what differs between two databases", database::diff_command},
+    {"diff", "what differs between two databases, and the first revision at which their histories differ", database::diff_command},
     {"leases", "leases, and the keys attached to them", database::leases_command},
     {"auth", "users and roles, without password hashes", database::auth_command},
     {"members", "members, also removed ones", database::members_command},
     {"meta", "file, consistent index, term, compaction marks, conf state, versions", database::meta_command},
-    {"stats", "bytes by prefix, revisions per key, biggest values, garbage awaiting compaction", database::stats_command},
+    {"stats", "bytes by bucket and by prefix, revisions per key, biggest values, garbage awaiting compaction", database::stats_command},
     {"hash", "the hashes of HashKV at a revision, of Maintenance.Hash, and of `etcdutl snapshot status`", database::hash_command},
     {"verify", "check pages, checksums, order, buckets and generations", database::verify_command},
     {"salvage", "write every readable row into a new bbolt database, and report what was lost", database::salvage_command},
-    {"export", "write the keys as JSON lines, or everything as a bbolt database", database::export_command},
+    {"export", "write the keys as JSON lines, or a database or a part of it in the format of etcd", database::export_command},
 };
 
 bool is_command(std::string_view word) {
@@ -113,18 +119,19 @@ void add_flags(CLI::App& sub, std::string_view name, database::Options& options,
   if (is({"salvage"})) sub.add_option("OUT", options.other, "the file to write")->required();
   if (is({"buckets"})) sub.add_option("--bucket", bucket, "only this bucket");
   if (is({"revisions"})) {
-    sub.add_option("--from", options.from, "first main revision");
-    sub.add_option("--to", options.to, "last main revision");
+    sub.add_option("--from", options.from, "first main revision")->check(CLI::NonNegativeNumber);
+    sub.add_option("--to", options.to, "last main revision")->check(CLI::NonNegativeNumber);
   }
   if (is({"revisions", "keys"})) sub.add_option("--key", only_key, "only this key");
   if (is({"keys", "ls", "diff", "export"})) sub.add_option("--prefix", options.prefix, "only keys with this prefix");
   if (is({"get", "ls", "diff", "hash", "export"})) sub.add_option("--rev", options.revision, "at this revision (0: the current one)")->check(CLI::NonNegativeNumber);
   if (is({"get"})) sub.add_flag("--raw", options.raw, "print only the bytes of the value");
   if (is({"get"})) sub.add_flag("--deleted", options.deleted, "if the key is deleted, show its last value");
+  if (is({"ls"})) sub.add_flag("--deleted", options.deleted, "list the deleted keys instead, with their last values");
   if (is({"get", "history"})) sub.add_flag("--salvage", options.salvage, "also look in the pages that a damaged database has lost");
-  if (shows_objects(name))
-    sub.add_flag_callback("--show-secrets", [&options] { options.secrets = kubernetes::Secrets::kShown; }, "with -o yaml: show the contents of Secrets");
-  if (is({"buckets", "revisions", "get", "history", "diff", "leases"})) sub.add_flag("--full", options.full, "do not shorten long values");
+  if (shows_objects(name) || is({"buckets", "revisions"}))
+    sub.add_flag_callback("--show-secrets", [&options] { options.secrets = kubernetes::Secrets::kShown; }, "do not star the contents of Secrets");
+  if (is({"buckets", "revisions", "keys", "get", "ls", "history", "diff", "leases"})) sub.add_flag("--full", options.full, "do not shorten long keys and values in a table");
   if (is({"stats"})) {
     sub.add_option("--depth", options.depth, "number of parts in a prefix (2)")->check(CLI::Range(0, 100));
     sub.add_option("--separator", options.separator, "separator between the parts (/)");
@@ -134,23 +141,87 @@ void add_flags(CLI::App& sub, std::string_view name, database::Options& options,
   if (is({"export", "salvage"})) sub.add_flag("--snapshot", options.snapshot, "append the SHA-256 that `etcdppctl snapshot restore` needs");
 }
 
-int run(const Command& command, const database::Options& options, database::Format format, bool progress_always, base::StandardOutput& standard_output) {
-  const base::SystemClock clock;
-  database::Output out([&](base::BytesView bytes) { return standard_output.write(bytes); });
-  base::ProgressBar progress(clock, base::ProgressBar::standard_error(progress_always));
+// Says why the flags of a command cannot be obeyed together. The result is empty if they can.
+std::string conflict_in(const CLI::App& sub, const database::Options& options, database::Format format) {
+  const auto given = [&](const char* name) {
+    const CLI::Option* option = sub.get_option_no_throw(name);
+    return option && option->count() > 0;
+  };
+  const std::string& name = sub.get_name();
+  if (given("--bucket") && !options.bucket) return "there is no bucket " + base::printable(sub.get_option("--bucket")->as<std::string>());
+  if (options.from > options.to) return "--from is above --to, so no revision is left";
+  if (options.raw && given("--output")) return "--raw prints only the bytes of the value, so it does not go with --output";
+  if ((name == "ls" || name == "diff") && given("--show-secrets") && format != database::Format::kYaml)
+    return "--show-secrets needs -o yaml, because " + name + " shows no values of keys in other formats";
+  if (name == "salvage" && options.other.empty()) return "OUT needs the name of a new file";
+  if (name != "export" || !options.bbolt.empty()) return {};
+  if (given("--bbolt")) return "--bbolt needs the name of a new file";
+  if (options.snapshot) return "--snapshot needs --bbolt FILE";
+  if (given("--output") && format == database::Format::kTable) return "export writes JSON lines or YAML; for a table, use `mvccdump ls`";
+  return {};
+}
+
+// How one attempt at a command has ended.
+struct Attempt {
+  base::Result<Exit> done = Exit::kFine;
+  std::uint64_t bad_checksums = 0;
+  std::uint64_t undecodable = 0;
+  bool output_closed = false;
+  // A running member has overtaken the command before it printed anything, and its output was dropped.
+  bool repeatable = false;
+};
+
+Attempt attempt(const Command& command, const database::Options& options, database::Format format, base::ProgressBar& progress, base::StandardOutput& standard_output) {
+  Attempt result;
+  bool printed = false;
+  database::Output out([&](base::BytesView bytes) {
+    printed = true;
+    return result.repeatable || standard_output.write(bytes);
+  });
   database::Printer printer(out, format, options.full);
   database::Context context{base::posix_env(), printer, progress, options};
-  const auto done = command.run(context);
+  result.done = command.run(context);
+  result.repeatable = !printed && !result.done && database::is_overtaken(result.done.error());
   printer.end_table();
   out.flush();
   progress.clear();
-  if (out.closed()) return done && *done == Exit::kDamage ? static_cast<int>(*done) : 0;
+  result.bad_checksums = context.bad_checksums;
+  result.undecodable = context.undecodable;
+  result.output_closed = out.closed();
+  return result;
+}
+
+// Explains how a command has ended, and returns the exit code.
+int conclude(const Attempt& ended) {
+  constexpr const char* kWayOut = "; try again, stop the member, or save a snapshot and use that";
+  const base::Result<Exit>& done = ended.done;
+  if (!done && database::is_overtaken(done.error())) return complain("the answer is incomplete: " + base::printable(done.error().message()) + kWayOut, Exit::kNoVerdict);
   if (!done) return complain(base::printable(done.error().message()), code_of(done.error()));
-  if (*done == Exit::kNoVerdict) complain("a member writes to the database too fast for a consistent answer; stop the member, or save a snapshot and use that", *done);
-  if (context.bad_checksums == 0 && context.undecodable == 0) return static_cast<int>(*done);
-  return complain("rows with a wrong checksum: " + std::to_string(context.bad_checksums) + ", rows that cannot be decoded: " + std::to_string(context.undecodable) +
+  if (*done == Exit::kNoVerdict) complain(std::string("a member writes to the database too fast for a consistent answer") + kWayOut, *done);
+  if (ended.bad_checksums == 0 && ended.undecodable == 0) return static_cast<int>(*done);
+  return complain("rows with a wrong checksum: " + std::to_string(ended.bad_checksums) + ", rows that cannot be decoded: " + std::to_string(ended.undecodable) +
                       "; `mvccdump verify` lists them",
                   *done == Exit::kNoVerdict ? *done : Exit::kDamage);
+}
+
+int run(const Command& command, const database::Options& options, database::Format format, bool progress_always, base::StandardOutput& standard_output) {
+  constexpr int kAttempts = 5;
+  constexpr std::chrono::milliseconds kPause(200);
+  const base::SystemClock clock;
+  base::ProgressBar progress(clock, base::ProgressBar::standard_error(progress_always));
+  // This comes first, so that every write that was acknowledged before the start is in the answer or in a caveat.
+  const std::vector<mvccdump::Caveat> caveats = mvccdump::find_caveats(base::posix_env(), command.name, options);
+  Attempt ended = attempt(command, options, format, progress, standard_output);
+  for (int attempts = 1; ended.repeatable && attempts < kAttempts; ++attempts) {
+    std::this_thread::sleep_for(kPause);
+    ended = attempt(command, options, format, progress, standard_output);
+  }
+  if (ended.output_closed) return ended.done && *ended.done == Exit::kDamage ? static_cast<int>(Exit::kDamage) : 0;
+  int code = conclude(ended);
+  // Later writes do not change the answer about a revision that the database has.
+  if (ended.done && options.revision > 0) return code;
+  for (const mvccdump::Caveat& caveat : caveats) code = complain(caveat.text, caveat.is_damage ? Exit::kDamage : static_cast<Exit>(code));
+  return code;
 }
 
 int parse_and_run(int argc, char** argv, base::StandardOutput& standard_output) {
@@ -203,13 +274,14 @@ int parse_and_run(int argc, char** argv, base::StandardOutput& standard_output) 
     return 0;
   }
 
-  if (!bucket.empty() && !(options.bucket = backend::bucket_named(bucket))) return complain("there is no bucket " + base::printable(bucket), Exit::kCannot);
+  options.bucket = backend::bucket_named(bucket);
   for (const auto& [sub, command] : subs) {
     if (!sub->parsed()) continue;
     if (const CLI::Option* key = sub->get_option_no_throw("--key"); key && key->count() > 0) options.only_key = only_key;
     // KEY and PATH may be swapped.
     if (!options.key.empty() && !base::posix_env().exists(options.path) && base::posix_env().exists(options.key)) std::swap(options.path, options.key);
     const auto format = output == "json" ? database::Format::kJson : output == "yaml" ? database::Format::kYaml : database::Format::kTable;
+    if (const std::string conflict = conflict_in(*sub, options, format); !conflict.empty()) return complain(conflict, Exit::kCannot);
     return run(*command, options, format, progress, standard_output);
   }
   return static_cast<int>(Exit::kCannot);

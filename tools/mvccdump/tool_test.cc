@@ -75,6 +75,20 @@ TEST_CASE("mvccdump: words, order of words and exit codes") {
   CHECK(bash("mvccdump export --bbolt " + path + "/rescued " + path + " 2>&1").code == 2);
 }
 
+TEST_CASE("mvccdump: flags that cannot be obeyed are refused") {
+  Member member;
+  member.put(2, "k", 2, 1, "v");
+  member.commit();
+  const std::string path = member.folder.path();
+  for (const std::string words : {"export --snapshot", "export -o table", "export --bbolt \"\"", "buckets --bucket \"\"", "get --raw -o json k", "ls --show-secrets",
+                                  "revisions --from 5 --to 4", "revisions --from -1"}) {
+    CAPTURE(words);
+    const Ended ended = bash("mvccdump " + words + " " + path + " 2>/dev/null");
+    CHECK(ended.code == 2);
+    CHECK(ended.output.empty());
+  }
+}
+
 TEST_CASE("mvccdump: completion knows the commands and their flags") {
   for (const char* name : {"bash", "zsh", "fish"}) {
     const Ended script = bash(std::string("mvccdump completion ") + name);

@@ -44,7 +44,7 @@ std::string permissions_text(const authpb::Role& role) {
 }  // namespace
 
 base::Result<Exit> auth_command(Context& context) {
-  ETCDPP_ASSIGN(const auto source, context.open(context.options.path));
+  ETCDPP_ASSIGN(const auto source, context.open_only(context.options.path, {Bucket::kAuth, Bucket::kAuthUsers, Bucket::kAuthRoles}));
   Printer& printer = context.printer;
   bool enabled = false;
   std::uint64_t revision = 0;

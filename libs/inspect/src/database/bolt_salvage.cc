@@ -10,6 +10,7 @@
 #include <etcdpp/mvcc/revision.h>
 
 #include "bolt_history.h"
+#include "lost_ranges.h"
 #include "row_guess.h"
 
 namespace etcdpp::inspect::database {
@@ -73,10 +74,7 @@ class History {
 base::Result<SalvageOutcome> salvage_bolt(base::Env& env, const std::string& file, const SavedRowVisitor& visit) {
   const base::Bytes key_bucket(backend::bucket_name(Bucket::kKey));
   // `damaged` has the ranges that the walk over the pages reports. `lost` also has those that follow from the rows.
-  std::vector<bolt::LostRange> lost, damaged;
-  const auto covers = [](const std::vector<bolt::LostRange>& ranges, Bucket bucket, base::BytesView key) {
-    return std::any_of(ranges.begin(), ranges.end(), [&](const bolt::LostRange& range) { return range.covers(backend::bucket_name(bucket), key); });
-  };
+  LostRanges lost, damaged;
   History history;
   std::optional<Problem> gone;
   ETCDPP_ASSIGN(const auto report, bolt::salvage(
@@ -89,8 +87,8 @@ base::Result<SalvageOutcome> salvage_bolt(base::Env& env, const std::string& fil
           history.look_at(*bucket, row.key, row.value);
           return visit(saved);
         }
-        saved.in_damaged_range = row.stray || covers(damaged, *bucket, row.key);
-        saved.lost = saved.in_damaged_range || covers(lost, *bucket, row.key);
+        saved.in_damaged_range = row.stray || damaged.covers(backend::bucket_name(*bucket), row.key);
+        saved.lost = saved.in_damaged_range || lost.covers(backend::bucket_name(*bucket), row.key);
         if (!saved.lost && *bucket == Bucket::kKey && history.is_beyond(row.key, row.value)) {
           history.found_beyond(row.key);
           saved.lost = true;
@@ -99,10 +97,12 @@ base::Result<SalvageOutcome> salvage_bolt(base::Env& env, const std::string& fil
         return saved.lost || is_evidence ? visit(saved) : base::Result<>();
       },
       [&](const bolt::SalvageReport& so_far) -> base::Result<bool> {
-        lost = damaged = so_far.lost;
-        std::erase_if(damaged, [](const bolt::LostRange& range) { return range.first.empty() && !range.end; });
+        for (const bolt::LostRange& range : so_far.lost) {
+          lost.add(range.bucket, range.first, range.end);
+          if (!range.first.empty() || range.end) damaged.add(range.bucket, range.first, range.end);
+        }
         // A valid page in the place of another one is noticed only by this gap. It also hides the rows after it.
-        if (history.has_gap()) lost.push_back({key_bucket, history.behind_compaction(), std::nullopt, {}});
+        if (history.has_gap()) lost.add(key_bucket, history.behind_compaction(), std::nullopt);
         // If the root was replaced in this way, there is no gap. Nothing distinguishes the lost rows that the
         // compaction had kept from those that it had removed. So the first question is whether any rows are lost.
         if (history.ends_compacted()) {
@@ -114,12 +114,12 @@ base::Result<SalvageOutcome> salvage_bolt(base::Env& env, const std::string& fil
               },
               [](const bolt::SalvageReport&) -> base::Result<bool> { return true; });
           ETCDPP_TRY(looked);
-          if (history.has_beyond()) lost.push_back({key_bucket, history.behind_last(), std::nullopt, {}});
+          if (history.has_beyond()) lost.add(key_bucket, history.behind_last(), std::nullopt);
         }
         if (const auto reader = bolt::Reader::open(env, file); reader && so_far.lost_count == 0) {
           if (auto compared = rows_gone_since_earlier_commit(**reader)) gone = std::move(*compared);
         }
-        if (gone || history.lost_its_beginning()) lost.push_back({key_bucket, {}, std::nullopt, {}});
+        if (gone || history.lost_its_beginning()) lost.add(key_bucket, {}, std::nullopt);
         return true;
       }));
   SalvageOutcome outcome;

@@ -24,6 +24,8 @@ class BoltSource final : public Source {
     return facts;
   }
 
+  std::uint64_t transaction() override { return reader_->meta().transaction; }
+
   base::Result<PageCheck> check_pages() override {
     ETCDPP_ASSIGN(const bolt::Verdict verdict, bolt::verify(*reader_));
     PageCheck check;
@@ -62,6 +64,10 @@ class BoltSource final : public Source {
     for (const auto& bucket : all)
       if (const auto name = backend::bucket_named(bucket.name)) known.push_back(*name);
     return known;
+  }
+
+  base::Result<> scan_foreign(base::BytesView name, const RowVisitor& visit) override {
+    return reader_->scan(name, {}, [&](base::BytesView key, base::BytesView value) { return visit({key, value, true}); });
   }
 
  protected:

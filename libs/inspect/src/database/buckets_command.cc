@@ -5,11 +5,12 @@
 namespace etcdpp::inspect::database {
 
 base::Result<Exit> buckets_command(Context& context) {
-  ETCDPP_ASSIGN(const auto source, context.open(context.options.path));
+  const Options& options = context.options;
+  ETCDPP_ASSIGN(const auto source, options.bucket ? context.open_only(options.path, {*options.bucket}) : context.open(options.path));
   source->show(context.progress, "reading rows");
   const bool json = context.printer.format() == Format::kJson;
   for (const Bucket bucket : backend::kBuckets) {
-    if (context.options.bucket && bucket != *context.options.bucket) continue;
+    if (options.bucket && bucket != *options.bucket) continue;
     const std::string name(backend::bucket_name(bucket));
     ETCDPP_TRY(source->scan(bucket, [&](const Row& row) -> base::Result<> {
       if (!row.intact) ++context.bad_checksums;
@@ -20,7 +21,7 @@ base::Result<Exit> buckets_command(Context& context) {
         context.printer.print(record);
         return context.go_on();
       }
-      const RowText text = row_text(bucket, row.key, row.value);
+      const RowText text = row_text(bucket, row.key, row.value, options);
       if (!text.decoded) ++context.undecodable;
       context.printer.print({{"bucket", Text{name}},
                              {"key", Text{text.key}},

@@ -1,32 +1,18 @@
+#include <map>
+
 #include <etcdpp/kubernetes/changes.h>
 
+#include "history_difference.h"
 #include "objects.h"
 
 namespace etcdpp::inspect::database {
 
 namespace {
 
-std::string state_text(const KeyState& state) {
-  return "mod " + std::to_string(state.modified.main) + ", version " + std::to_string(state.version) + ", " + std::to_string(state.value_size) + " bytes";
-}
-
 Json state_json(const KeyState& state) {
   return {R"({"create_revision":)" + std::to_string(state.create_revision) + R"(,"mod_revision":)" + std::to_string(state.modified.main) +
           R"(,"version":)" + std::to_string(state.version) + R"(,"lease":")" + base::hex(static_cast<std::uint64_t>(state.lease)) +
           R"(","value_bytes":)" + std::to_string(state.value_size) + "}"};
-}
-
-std::string difference(const KeyState& a, const KeyState& b) {
-  std::string out;
-  const auto add = [&](bool differs, const char* what) {
-    if (differs) out += (out.empty() ? "" : ", ") + std::string(what);
-  };
-  add(a.value_size != b.value_size || a.value_hash != b.value_hash, "value");
-  add(a.modified.main != b.modified.main, "mod_revision");
-  add(a.create_revision != b.create_revision, "create_revision");
-  add(a.version != b.version, "version");
-  add(a.lease != b.lease, "lease");
-  return out;
 }
 
 // The rows of a bucket other than `key`, without those that differ between any two members.
@@ -63,6 +49,21 @@ class Diff {
     return {};
   }
 
+  base::Result<> history() {
+    ETCDPP_ASSIGN(const auto found, first_difference(context_, a_, b_));
+    if (!found) return {};
+    different_ = true;
+    const std::string revision = std::to_string(found->revision);
+    Record record{{"bucket", Text{"history"}},
+                  {"key", Data{found->key}},
+                  {"difference", Text{found->at_compaction ? "at or before the compaction at revision " + revision : "first at revision " + revision}},
+                  {"a", Text{found->a}},
+                  {"b", Text{found->b}}};
+    if (context_.printer.format() != Format::kTable) record.push_back({"revision", found->revision});
+    context_.printer.print(record);
+    return {};
+  }
+
   base::Result<> others(Source& a, Source& b) {
     for (const Bucket bucket : backend::kBuckets) {
       if (bucket == Bucket::kKey) continue;
@@ -91,7 +92,7 @@ class Diff {
  private:
   /// Compares a key. The state is null where the key does not exist.
   base::Result<> compare(base::BytesView key, const KeyState* a, const KeyState* b) {
-    const std::string what = a && b ? difference(*a, *b) : a ? "only in A" : "only in B";
+    const std::string what = a && b ? differing_fields(*a, *b) : a ? "only in A" : "only in B";
     if (what.empty()) return {};
     if (context_.printer.format() == Format::kYaml) return print_object(key, what, a, b);
     const bool json = context_.printer.format() == Format::kJson;
@@ -129,16 +130,21 @@ class Diff {
 }  // namespace
 
 base::Result<Exit> diff_command(Context& context) {
-  ETCDPP_ASSIGN(const auto a, context.open(context.options.path));
-  ETCDPP_ASSIGN(const auto b, context.open(context.options.other));
-  a->show(context.progress, "reading A");
-  ETCDPP_ASSIGN(const KeySpace left, key_space_at(context, *a, context.options.revision, context.options.prefix));
-  b->show(context.progress, "reading B");
-  ETCDPP_ASSIGN(const KeySpace right, key_space_at(context, *b, context.options.revision, context.options.prefix));
-  Diff diff(context, *a, *b);
-  ETCDPP_TRY(diff.keys(left, right));
+  const Options& options = context.options;
   // Only keys have a history, so the other buckets are compared only at the current revision.
-  if (context.options.revision == 0 && context.options.prefix.empty()) ETCDPP_TRY(diff.others(*a, *b));
+  const bool all_buckets = options.revision == 0 && options.prefix.empty();
+  ETCDPP_ASSIGN(const auto a, all_buckets ? context.open(options.path) : context.open_only(options.path));
+  ETCDPP_ASSIGN(const auto b, all_buckets ? context.open(options.other) : context.open_only(options.other));
+  Diff diff(context, *a, *b);
+  {
+    a->show(context.progress, "reading A");
+    ETCDPP_ASSIGN(const KeySpace left, key_space_at(context, *a, options.revision, options.prefix));
+    b->show(context.progress, "reading B");
+    ETCDPP_ASSIGN(const KeySpace right, key_space_at(context, *b, options.revision, options.prefix));
+    ETCDPP_TRY(diff.keys(left, right));
+  }
+  ETCDPP_TRY(diff.history());
+  if (all_buckets) ETCDPP_TRY(diff.others(*a, *b));
   return diff.different() ? Exit::kNo : Exit::kFine;
 }
 

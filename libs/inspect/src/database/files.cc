@@ -5,7 +5,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include <etcdpp/inspect/database/lost_commit.h>
+
 #include "key_rows.h"
+#include "one_commit.h"
 #include "quiet_run.h"
 
 namespace etcdpp::inspect::database {
@@ -56,7 +59,11 @@ base::Result<FileState> state_of_file(base::Env& env, const std::string& path, b
   ETCDPP_ASSIGN(const Exit verdict, verify_command(check.context));
   state.in_use = verdict == Exit::kNoVerdict;
   if (verdict == Exit::kDamage) state.damage = first_problem(check.printed());
-  const auto source = open_source(env, path);
+  ETCDPP_ASSIGN(const std::string file, find_database(env, path));
+  // An ordinary crash of etcd may leave this, and the newest commit is then valid. `verify` lists it last.
+  if (const auto lost = state.damage.empty() ? std::nullopt : find_lost_commit(env, file); lost && !lost->certain)
+    if (state.damage == lost->problem.where + ": " + lost->problem.what) state.damage.clear();
+  const auto source = open_moving_source(env, file);
   if (!source) return state;
   if (const auto facts = (*source)->facts()) {
     state.cluster_id = facts->cluster_id;
@@ -68,7 +75,7 @@ base::Result<FileState> state_of_file(base::Env& env, const std::string& path, b
 
 base::Result<KeyCount> count_keys(base::Env& env, const std::string& path, base::ProgressBar& progress) {
   QuietRun run(env, options_for(path), progress);
-  ETCDPP_ASSIGN(const auto source, open_source(env, path));
+  ETCDPP_ASSIGN(const auto source, run.context.open_only(path));
   source->show(progress, "counting keys");
   ETCDPP_ASSIGN(const KeySpace space, key_space_at(run.context, *source, 0, {}));
   return KeyCount{space.revision, space.keys.size()};

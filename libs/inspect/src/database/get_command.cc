@@ -1,6 +1,7 @@
 #include <etcdpp/kubernetes/value.h>
 
 #include "objects.h"
+#include "starred_values.h"
 
 namespace etcdpp::inspect::database {
 
@@ -41,7 +42,7 @@ base::Result<Exit> get_command(Context& context) {
                               {"mod_revision", found->state.modified.main},
                               {"version", found->state.version},
                               {"lease", Id{static_cast<std::uint64_t>(found->state.lease)}},
-                              {"value", Data{found->value}}});
+                              value_field(context.printer.format(), options.secrets, options.key, found->value)});
   return Exit::kFine;
 }
 

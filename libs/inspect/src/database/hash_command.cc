@@ -55,7 +55,7 @@ base::Result<mvcc::KeyValueHash> hash_of_file(base::Env& env, const std::string&
   options.revision = revision;
   QuietRun run(env, options, progress);
   Context& context = run.context;
-  ETCDPP_ASSIGN(const auto source, context.open(path));
+  ETCDPP_ASSIGN(const auto source, context.open_only(path));
   ETCDPP_ASSIGN(const RebuiltIndex rebuilt, rebuild_index(context, *source));
   ETCDPP_ASSIGN(const mvcc::KeyValueHash hash, hash_key_values(context, *source, rebuilt, revision));
   if (context.bad_checksums + context.undecodable > 0)

@@ -1,6 +1,7 @@
 #include <etcdpp/inspect/database/key_change.h>
 
 #include "key_rows.h"
+#include "starred_values.h"
 
 namespace etcdpp::inspect::database {
 
@@ -31,7 +32,7 @@ void print_change(Printer& printer, const KeyChange& change, kubernetes::ValueHi
   record.push_back(field_if(there, "version", kv.version));
   record.push_back(field_if(there, "lease", Id{static_cast<std::uint64_t>(kv.lease)}));
   if (change.from_member) record.push_back(field_if(there, "size", std::uint64_t{kv.value.size()}));
-  record.push_back(field_if(there, "value", Data{base::Bytes(there ? kv.value : base::BytesView())}));
+  record.push_back(there ? value_field(printer.format(), values.secrets(), kv.key, kv.value) : Field{"value", None{}});
   printer.print(record);
 }
 

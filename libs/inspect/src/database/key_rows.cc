@@ -47,26 +47,53 @@ base::Result<std::int64_t> resolve_revision(std::int64_t asked, std::int64_t new
   return asked > 0 ? asked : current;
 }
 
-base::Result<KeySpace> key_space_at(Context& context, Source& source, std::int64_t revision, base::BytesView prefix) {
+std::string state_text(const KeyState& state) {
+  return "mod " + std::to_string(state.modified.main) + ", version " + std::to_string(state.version) + ", " + std::to_string(state.value_size) + " bytes";
+}
+
+std::string differing_fields(const KeyState& a, const KeyState& b) {
+  std::string out;
+  const auto add = [&](bool differs, const char* what) {
+    if (differs) out += (out.empty() ? "" : ", ") + std::string(what);
+  };
+  add(a.value_size != b.value_size || a.value_hash != b.value_hash, "value");
+  add(a.modified.main != b.modified.main, "mod_revision");
+  add(a.create_revision != b.create_revision, "create_revision");
+  add(a.version != b.version, "version");
+  add(a.lease != b.lease, "lease");
+  return out;
+}
+
+base::Result<KeySpace> key_space_at(Context& context, Source& source, std::int64_t revision, base::BytesView prefix, KeysThat which) {
   KeySpace space;
   ETCDPP_ASSIGN(const CompactionMarks marks, read_compaction_marks(source));
+  std::vector<KeyState> states;  // in the order of the table
   std::int64_t newest = 0;
   ETCDPP_TRY(scan_key_rows(context, source, [&](const KeyRow& row) -> base::Result<> {
     newest = row.at.revision.main;
-    if ((revision > 0 && newest > revision) || !row.kv.key.starts_with(prefix)) return {};
-    if (row.at.tombstone) {
-      const auto there = space.keys.find(row.kv.key);
-      if (there != space.keys.end()) space.keys.erase(there);
-      return {};
-    }
+    if (revision > 0 && newest > revision) return enough();
     // `snapshot restore --bump-revision` writes a row without a key.
-    if (row.row.value.empty()) return {};
-    KeyState& state = space.keys[base::Bytes(row.kv.key)];
-    state = {row.kv.create_revision, row.at.revision, row.kv.version, row.kv.lease, row.kv.value.size(), value_hash(row.kv.value)};
+    if (row.row.value.empty() || !row.kv.key.starts_with(prefix)) return {};
+    const std::size_t position = space.table.position(row.kv.key);
+    if (position == states.size()) states.emplace_back();
+    if (row.at.tombstone) states[position].deleted = std::max<std::int64_t>(newest, 1);
+    else states[position] = {row.kv.create_revision, row.at.revision, row.kv.version, row.kv.lease, row.kv.value.size(), value_hash(row.kv.value)};
     return {};
   }));
   ETCDPP_ASSIGN(space.revision, resolve_revision(revision, newest, marks));
+  const auto selected = [&](const KeyState& state) { return (state.deleted != 0) == (which == KeysThat::kAreDeleted); };
+  space.keys.reserve(static_cast<std::size_t>(std::ranges::count_if(states, selected)));
+  for (const std::uint32_t position : space.table.in_order())
+    if (selected(states[position])) space.keys.emplace_back(space.table.entries()[position].view(), states[position]);
   return space;
+}
+
+std::vector<mvcc::Revision> rows_of_values(const KeySpace& space) {
+  std::vector<mvcc::Revision> rows;
+  rows.reserve(space.keys.size());
+  for (const auto& [key, state] : space.keys) rows.push_back(state.modified);
+  std::sort(rows.begin(), rows.end());
+  return rows;
 }
 
 std::uint64_t value_hash(base::BytesView value) {

@@ -2,12 +2,15 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
+#include <utility>
+#include <vector>
 
 #include <etcdpp/base/result.h>
 #include <etcdpp/inspect/database/command.h>
 #include <etcdpp/mvcc/key_value.h>
 #include <etcdpp/mvcc/revision.h>
+
+#include "key_table.h"
 
 namespace etcdpp::inspect::database {
 
@@ -38,14 +41,26 @@ struct KeyState {
   std::int64_t lease = 0;
   std::uint64_t value_size = 0;
   std::uint64_t value_hash = 0;
+  /// The revision that deleted the key, or 0. The other fields describe its last value.
+  std::int64_t deleted = 0;
+  /// A compaction may have removed the last value of a deleted key.
+  bool has_value() const { return modified.main > 0; }
 };
+std::string state_text(const KeyState& state);
+/// The names of the fields in which two states differ, such as "value, version". Equal states have none.
+std::string differing_fields(const KeyState& a, const KeyState& b);
+
 /// The keys that existed at a revision, in order.
 struct KeySpace {
-  std::map<base::Bytes, KeyState, std::less<>> keys;
+  std::vector<std::pair<base::BytesView, KeyState>> keys;
   std::int64_t revision = 0;  ///< the revision that was asked for; if that was 0, the current one
+  KeyTable table;             ///< owns the bytes of the keys
 };
-/// Errors: kCompacted, kFutureRevision.
-base::Result<KeySpace> key_space_at(Context& context, Source& source, std::int64_t revision, base::BytesView prefix);
+enum class KeysThat { kExist, kAreDeleted };
+/// Memory grows only with the keys that have the prefix. Errors: kCompacted, kFutureRevision.
+base::Result<KeySpace> key_space_at(Context& context, Source& source, std::int64_t revision, base::BytesView prefix, KeysThat which = KeysThat::kExist);
+/// The revisions of the values in a key space, ascending, as Source::find_rows() takes them.
+std::vector<mvcc::Revision> rows_of_values(const KeySpace& space);
 
 /// Resolves the revision that was asked for, or fails if it is not available. `newest_row` is the main revision of the
 /// last row.

@@ -8,7 +8,7 @@
 
 namespace etcdpp::inspect::database {
 
-/// All keys with the numbers that `stats` needs. It is a hash table, with the keys stored next to each other in large
+/// A set of keys, with the numbers that `stats` needs. It is a hash table, with the keys stored next to each other in large
 /// chunks, because millions of keys are looked up once per row.
 class KeyTable {
  public:
@@ -27,6 +27,13 @@ class KeyTable {
   KeyTable();
   /// Finds the entry of a key, or adds it. The reference is valid until the next call.
   Entry& at(base::BytesView key);
+  /// The same, but the result is the position of the entry in entries(), which never changes.
+  std::size_t position(base::BytesView key) {
+    const Entry& entry = at(key);
+    return static_cast<std::size_t>(&entry - entries_.data());
+  }
+  /// The positions of all entries, in the order of their keys.
+  std::vector<std::uint32_t> in_order() const;
   std::size_t size() const { return entries_.size(); }
   const std::vector<Entry>& entries() const { return entries_; }
 

@@ -30,7 +30,7 @@ void print_json(Printer& printer, base::BytesView key, const mvcc::Revision& mod
   printer.print({{"key", Data{base::Bytes(key)}}, {"modified", Text{revision_text(modified)}}, {"generations", Json{list + "]"}}});
 }
 
-void print_table(Printer& printer, base::BytesView key, const std::vector<mvcc::Generation>& generations) {
+void print_table(Printer& printer, base::BytesView key, const std::vector<mvcc::Generation>& generations, bool full) {
   for (std::size_t i = 0; i < generations.size(); ++i) {
     const mvcc::Generation& generation = generations[i];
     // After a tombstone there is an empty generation, which only means that the key does not exist now.
@@ -38,7 +38,7 @@ void print_table(Printer& printer, base::BytesView key, const std::vector<mvcc::
     const bool ended = i + 1 < generations.size();
     std::string revisions;
     for (std::size_t r = 0; r < generation.revisions.size(); ++r) {
-      if (r >= 12 && r + 3 < generation.revisions.size()) {
+      if (!full && r >= 12 && r + 3 < generation.revisions.size()) {
         if (r == 12) revisions += " ...";
         continue;
       }
@@ -58,20 +58,21 @@ void print_table(Printer& printer, base::BytesView key, const std::vector<mvcc::
 }  // namespace
 
 base::Result<Exit> keys_command(Context& context) {
-  ETCDPP_ASSIGN(const auto source, context.open(context.options.path));
-  ETCDPP_ASSIGN(const RebuiltIndex rebuilt, rebuild_index(context, *source));
+  const Options& options = context.options;
+  ETCDPP_ASSIGN(const auto source, context.open_only(options.path));
+  // A row without a key only raises the revision.
+  const auto wanted = [&](base::BytesView key) { return !key.empty() && key.starts_with(options.prefix) && (!options.only_key || key == *options.only_key); };
+  ETCDPP_ASSIGN(const RebuiltIndex rebuilt, rebuild_index(context, *source, wanted));
   const mvcc::IndexRoot root = rebuilt.index.current();
-  const base::Bytes& prefix = context.options.prefix;
-  for (auto key = std::lower_bound(rebuilt.keys.begin(), rebuilt.keys.end(), base::BytesView(prefix)); key != rebuilt.keys.end() && key->starts_with(prefix); ++key) {
-    if (context.options.only_key && *key != *context.options.only_key) continue;
-    const std::vector<mvcc::Generation> generations = root.generations(*key);
+  for (const base::BytesView key : rebuilt.keys) {
+    const std::vector<mvcc::Generation> generations = root.generations(key);
     mvcc::Revision modified;
     for (const mvcc::Generation& generation : generations)
       if (!generation.revisions.empty()) modified = generation.revisions.back();
     if (context.printer.format() == Format::kJson) {
-      print_json(context.printer, *key, modified, generations);
+      print_json(context.printer, key, modified, generations);
     } else {
-      print_table(context.printer, *key, generations);
+      print_table(context.printer, key, generations, options.full);
     }
     if (context.printer.out().closed()) break;
   }

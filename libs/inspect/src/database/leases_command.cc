@@ -1,3 +1,5 @@
+#include <map>
+
 #include <leasepb/lease.pb.h>
 
 #include "key_rows.h"
@@ -6,7 +8,7 @@
 namespace etcdpp::inspect::database {
 
 base::Result<Exit> leases_command(Context& context) {
-  ETCDPP_ASSIGN(const auto source, context.open(context.options.path));
+  ETCDPP_ASSIGN(const auto source, context.open_only(context.options.path, {Bucket::kLease}));
   struct Granted {
     std::int64_t ttl = 0;
     std::int64_t remaining_ttl = 0;
@@ -29,7 +31,7 @@ base::Result<Exit> leases_command(Context& context) {
   ETCDPP_ASSIGN(const KeySpace space, key_space_at(context, *source, 0, {}));
   // If a key names a lease that no longer exists, that lease is shown too, without a TTL.
   for (const auto& [key, state] : space.keys)
-    if (state.lease != 0) leases[static_cast<std::uint64_t>(state.lease)].keys.push_back(key);
+    if (state.lease != 0) leases[static_cast<std::uint64_t>(state.lease)].keys.emplace_back(key);
   for (auto& [id, granted] : leases) {
     const Record record{{"id", Id{id}},
                         {"state", Text{granted.known ? "granted" : "missing"}},

@@ -5,11 +5,13 @@
 #include <cstring>
 #include <set>
 
-#include <etcdpp/backend/deletion_source.h>
+#include <etcdpp/inspect/database/files.h>
+#include <etcdpp/inspect/database/lost_commit.h>
 #include <etcdpp/mvcc/compaction.h>
 #include <support/database_testing.h>
 
 #include "compaction_evidence.h"
+#include "compaction_testing.h"
 
 namespace etcdpp::inspect::database {
 
@@ -47,30 +49,6 @@ Exit verdict(const Folder& folder, const std::string& bytes) {
   return run(verify_command, at(folder / "damaged")).code();
 }
 
-/// Removes what a member's compaction at a revision removes.
-class Compact final : public backend::DeletionSource {
- public:
-  Compact(std::int64_t revision, std::set<std::int64_t> kept) : revision_(revision), kept_(std::move(kept)) {}
-  bool over() const { return over_; }
-  bool pending(std::uint64_t) override { return !over_; }
-  base::Result<> delete_some(backend::DeletionBatch& batch) override {
-    ETCDPP_ASSIGN(bool there, batch.seek({}));
-    for (; there; there = batch.next().value()) {
-      const std::int64_t main = mvcc::decode_row_key(batch.key())->revision.main;
-      if (main <= revision_ && !kept_.contains(main)) batch.erase();
-    }
-    batch.put(Bucket::kMeta, mvcc::kFinishedCompactRevKey, mvcc::RowKeyBytes({revision_, 0}, false));
-    return {};
-  }
-  void deletions_committed() override { over_ = true; }
-  void deletions_aborted() override {}
-
- private:
-  const std::int64_t revision_;
-  const std::set<std::int64_t> kept_;
-  bool over_ = false;
-};
-
 /// A database with 700 changes of 150 keys in many commits, and a compaction at 600. Some of the keys are deleted.
 class CompactedMember {
  public:
@@ -81,8 +59,6 @@ class CompactedMember {
       std::int64_t created, version, modified;
     };
     std::map<std::string, Life> alive;
-    Compact* compact = nullptr;
-    std::unique_ptr<Compact> job;
     for (std::int64_t main = 2; main <= 700; ++main) {
       const std::string key = "key" + std::to_string(random.below(150));
       if (alive.contains(key) && random.one_in(4)) {
@@ -97,14 +73,7 @@ class CompactedMember {
       if (main == kCompacted) {
         std::set<std::int64_t> kept;
         for (const auto& [name, life] : alive) kept.insert(life.modified);
-        member.put_row(Bucket::kMeta, mvcc::kScheduledCompactRevKey, mvcc::RowKeyBytes({kCompacted, 0}, false));
-        member.commit();
-        job = std::make_unique<Compact>(kCompacted, std::move(kept));
-        compact = job.get();
-        member.backend->commit_loop().set_deletion_source(compact);
-        for (int tries = 0; !compact->over() && tries < 1'000'000; ++tries) REQUIRE(member.backend->commit_loop().step().has_value());
-        REQUIRE(compact->over());
-        member.backend->commit_loop().set_deletion_source(nullptr);
+        compact(member, kCompacted, std::move(kept));
       }
       if (main % 20 == 0) member.commit();
     }
@@ -242,6 +211,70 @@ TEST_CASE("lost tree: a real etcd's database whose key tree is lost after a comp
   rescued = rescue(folder, bytes);
   CHECK(rescued.keys == all);
   CHECK(rescued.without_proof > 0);
+}
+
+TEST_CASE("lost commit: of ours, only the meta page is kept, and the commit before it comes back whole") {
+  Member member;
+  const Folder folder;
+  std::string before;
+  std::set<std::string> keys_before;
+  for (std::int64_t main = 2; main < 26; ++main) {
+    CAPTURE(main);
+    member.put(main, "key" + std::to_string(main), main, 1, std::string(main > 14 ? 700 : 5, 'v'));
+    member.backend->buffer().set_applied(static_cast<std::uint64_t>(main), 2);
+    member.commit();
+    std::string after = slurp(member.file());
+    after.resize(200 * kPage);
+    CHECK_FALSE(find_lost_commit(base::posix_env(), member.file()));
+    if (!before.empty()) {
+      const std::string lost = after.substr(0, 2 * kPage) + before.substr(2 * kPage);
+      CHECK(verdict(folder, lost) == Exit::kDamage);
+      const Rescued rescued = rescue(folder, lost);
+      CHECK(rescued.exit == Exit::kDamage);
+      CHECK(rescued.keys == keys_before);
+    }
+    before = std::move(after);
+    keys_before = keys_of(member.file());
+  }
+}
+
+TEST_CASE("lost commit: of bbolt, the newer meta page leads to the valid trees of an old commit") {
+  Member member;
+  for (std::int64_t main = 2; main <= 200; ++main) member.put(main, "key" + std::to_string(main), main, 1, std::string(200, 'v'));
+  member.backend->buffer().set_applied(200, 2);
+  member.commit();
+  const Folder folder;
+  Options options = at(member.folder.path());
+  options.bbolt = folder / "bolt";
+  REQUIRE(run(export_command, options).code() == Exit::kFine);
+  const std::string sound = slurp(options.bbolt);
+  const std::size_t first_leaf = sound.find("key2\x10") / kPage;
+  std::string bytes = with_another_root(sound, first_leaf);
+  const std::string_view index_key = backend::meta_key::kConsistentIndex;
+  base::put_be64(bytes.data() + bytes.find(index_key, sound.size()) + index_key.size(), 10);
+
+  CHECK(verdict(folder, bytes) == Exit::kDamage);
+  // A crash of etcd can leave the same, so a recovery may use the newest commit, and apply the log to it.
+  base::ProgressBar progress;
+  CHECK(state_of_file(base::posix_env(), folder / "damaged", progress)->damage.empty());
+  Options salvage = at(folder / "damaged");
+  salvage.other = folder / "rescued";
+  const Answer answer = run(salvage_command, salvage);
+  CHECK(answer.code() == Exit::kDamage);
+  CHECK(answer.text.find("leads to index 10 and") != std::string::npos);
+  CHECK(run(buckets_command, at(salvage.other)).text == run(buckets_command, at(options.bbolt)).text);
+}
+
+TEST_CASE("lost commit: a restore, which lowers the index, is none") {
+  Member member;
+  member.put(2, "k", 2, 1, "v");
+  member.backend->buffer().set_applied(50, 4);
+  member.commit();
+  member.backend->buffer().set_applied(3, 1);
+  member.put_row(Bucket::kMembers, "a1", R"({"id":161})");
+  member.commit();
+  CHECK(run(meta_command, at(member.file())).lines()[0]["consistent_index"] == 3);
+  CHECK(run(verify_command, at(member.file())).code() == Exit::kFine);
 }
 
 TEST_CASE("compaction evidence: what shows that a row was removed") {

@@ -18,7 +18,7 @@ std::vector<base::Bytes> strings(const nlohmann::json& object, const char* name)
 }  // namespace
 
 base::Result<Exit> members_command(Context& context) {
-  ETCDPP_ASSIGN(const auto source, context.open(context.options.path));
+  ETCDPP_ASSIGN(const auto source, context.open_only(context.options.path, {Bucket::kMembers, Bucket::kMembersRemoved}));
   ETCDPP_TRY(source->scan(Bucket::kMembers, [&](const Row& row) -> base::Result<> {
     if (!row.intact) ++context.bad_checksums;
     const auto member = nlohmann::json::parse(row.value, nullptr, false);

@@ -86,6 +86,7 @@ base::Result<Exit> meta_command(Context& context) {
       if (const auto at = mvcc::decode_row_key(row.key); bucket == Bucket::kKey && at) newest = at->revision.main;
       return {};
     });
+    if (!scanned && is_overtaken(scanned.error())) return scanned.error();
     // Unreadable rows are left out, so that the others are shown. The first error is returned at the end.
     if (!scanned && unreadable) unreadable = scanned;
     counts += (counts.size() > 1 ? "," : "") + json_string(backend::bucket_name(bucket)) + ':' + std::to_string(rows);

@@ -2,11 +2,9 @@
 
 #include <algorithm>
 #include <map>
-#include <optional>
 #include <vector>
 
 #include <etcdpp/kubernetes/value.h>
-#include <etcdpp/mvcc/errc.h>
 
 namespace etcdpp::inspect::database {
 
@@ -19,6 +17,7 @@ class SalvagedKey final : public Source {
 
   /// Rows are never changed, so a row that is found twice is the same.
   void add(const SavedRow& row, base::BytesView wanted) {
+    if (row.bucket == Bucket::kMeta && row.in_tree) meta_.emplace(row.key, row.value);
     const auto kv = mvcc::decode_key_value(row.value);
     if (row.bucket != Bucket::kKey || !mvcc::decode_row_key(row.key) || !kv) return;
     if (kv->key == wanted) rows_.emplace(row.key, row.value);
@@ -43,7 +42,12 @@ class SalvagedKey final : public Source {
   base::Result<std::vector<Bucket>> buckets() override { return std::vector{Bucket::kKey}; }
 
  protected:
-  base::Result<> do_scan(Bucket bucket, const RowVisitor& visit) override { return bucket == Bucket::kKey ? do_scan_rows({}, visit) : base::Result<>(); }
+  base::Result<> do_scan(Bucket bucket, const RowVisitor& visit) override {
+    if (bucket == Bucket::kKey) return do_scan_rows({}, visit);
+    if (bucket != Bucket::kMeta) return {};
+    for (const auto& [key, value] : meta_) ETCDPP_TRY(visit({key, value}));
+    return {};
+  }
   base::Result<> do_scan_rows(base::BytesView first, const RowVisitor& visit) override {
     for (auto row = rows_.lower_bound(first); row != rows_.end(); ++row) ETCDPP_TRY(visit({row->first, row->second}));
     return {};
@@ -52,37 +56,38 @@ class SalvagedKey final : public Source {
  private:
   const std::string path_;
   const Engine engine_;
-  std::map<base::Bytes, base::Bytes, std::less<>> rows_;
+  std::map<base::Bytes, base::Bytes, std::less<>> rows_, meta_;
   base::Bytes newest_key_, newest_value_;
 };
 
 }  // namespace
 
 base::Result<base::Bytes> value_in_state(Source& source, const KeyState& state) {
-  std::optional<base::Bytes> value;
-  const mvcc::RowKeyBytes wanted(state.modified, false);
-  ETCDPP_TRY(source.scan_rows_from(wanted, [&](const Row& row) -> base::Result<> {
-    const auto kv = mvcc::decode_key_value(row.value);
-    if (row.key == wanted.view() && row.intact && kv) value = kv->value;
-    return enough();
+  base::Bytes value;
+  ETCDPP_TRY(source.find_rows({&state.modified, 1}, [&](const Row& row) -> base::Result<> {
+    ETCDPP_ASSIGN(const mvcc::KeyValue kv, mvcc::decode_key_value(row.value));
+    value = kv.value;
+    return {};
   }));
-  if (!value)
-    return base::Error(mvcc::Errc::kCompacted, "the row of revision " + revision_text(state.modified) + " has gone while the database was read; try again, or use a snapshot");
-  return std::move(*value);
+  return value;
 }
 
-base::Result<Exit> print_objects(Context& context, Source& source, ObjectOrder order) {
+base::Result<Exit> print_objects(Context& context, Source& source, ObjectOrder order, KeysThat which) {
   const Options& options = context.options;
   source.show(context.progress, "reading keys");
-  ETCDPP_ASSIGN(const KeySpace space, key_space_at(context, source, options.revision, options.prefix));
-  std::vector<std::pair<const base::Bytes*, const KeyState*>> keys;
-  for (const auto& [key, state] : space.keys) keys.emplace_back(&key, &state);
-  if (order == ObjectOrder::kByCreation) std::ranges::stable_sort(keys, {}, [](const auto& each) { return each.second->create_revision; });
+  ETCDPP_ASSIGN(KeySpace space, key_space_at(context, source, options.revision, options.prefix, which));
+  if (order == ObjectOrder::kByCreation) std::ranges::stable_sort(space.keys, {}, [](const auto& each) { return each.second.create_revision; });
   context.progress.begin("writing objects", 0);
-  for (const auto& [key, state] : keys) {
-    ETCDPP_ASSIGN(const base::Bytes value, value_in_state(source, *state));
-    context.progress.add(value.size());
-    context.printer.print_document(kubernetes::describe(*key, value, options.secrets));
+  for (const auto& [key, state] : space.keys) {
+    kubernetes::Node document;
+    if (state.has_value()) {
+      ETCDPP_ASSIGN(const base::Bytes value, value_in_state(source, state));
+      document = kubernetes::describe(key, value, options.secrets);
+    } else {
+      document.add("key", base::printable(key));
+      document.add("problem", "A compaction has removed the last value of this key.");
+    }
+    context.printer.print_document(document);
     if (context.printer.out().closed()) break;
   }
   return Exit::kFine;
@@ -90,7 +95,7 @@ base::Result<Exit> print_objects(Context& context, Source& source, ObjectOrder o
 
 base::Result<std::unique_ptr<Source>> open_for_key(Context& context) {
   const Options& options = context.options;
-  if (!options.salvage) return context.open(options.path);
+  if (!options.salvage) return context.open_only(options.path);
   ETCDPP_ASSIGN(const std::string file, find_database(context.env, options.path));
   ETCDPP_ASSIGN(const auto engine, detect_engine(context.env, file));
   if (!engine) return context.open(file).error();

@@ -8,6 +8,8 @@
 #include <etcdpp/mvcc/compaction.h>
 #include <etcdpp/mvcc/revision.h>
 
+#include "lost_ranges.h"
+
 namespace etcdpp::inspect::database {
 
 namespace {
@@ -39,6 +41,8 @@ class OwnSource final : public Source {
     }
     return facts;
   }
+
+  std::uint64_t transaction() override { return file_->pages().transaction(); }
 
   base::Result<PageCheck> check_pages() override {
     // If a member is running, commits may overtake the check. The problems found may then come from reading, not from
@@ -128,22 +132,16 @@ base::Result<SalvageOutcome> salvage_own(base::Env& env, const std::string& file
       ETCDPP_TRY(visit({next->first.first, next->first.second, next->second}));
     return {};
   };
-  backend::SalvageReport lost;
-  // If a whole tree is reported as lost, perhaps only its root is damaged. The remaining rows then tell what belongs
-  // between them.
-  const auto in_damaged_range = [&](const backend::SalvagedRow& row) {
-    return std::any_of(lost.losses.begin(), lost.losses.end(), [&](const backend::SalvageLoss& loss) {
-      return loss.tree == "key" && !(loss.first.empty() && !loss.end) && row.key >= loss.first && (!loss.end || row.key < *loss.end);
-    });
-  };
+  LostRanges lost, damaged;
   ETCDPP_ASSIGN(const auto report, backend::salvage(
       env, file,
       [&](const backend::SalvagedRow& row) -> base::Result<> {
         SavedRow saved{.bucket = row.bucket, .key = row.key, .value = row.value, .in_tree = row.in_tree, .page = row.page, .in_parts = row.in_parts};
         if (!row.in_tree) {
-          saved.lost = lost.may_have_lost(row.bucket, row.key) && !small.contains({row.bucket, base::Bytes(row.key)});
+          const backend::PlaceInTree place = backend::place_in_tree(row.bucket, row.key);
+          saved.lost = lost.covers(place.tree, place.key) && !small.contains({row.bucket, base::Bytes(row.key)});
           if (!saved.lost && row.bucket != Bucket::kKey) return {};
-          saved.in_damaged_range = row.bucket == Bucket::kKey && in_damaged_range(row);
+          saved.in_damaged_range = row.bucket == Bucket::kKey && damaged.covers(place.tree, place.key);
         } else if (row.bucket != Bucket::kKey) {
           return {};
         } else {
@@ -152,7 +150,12 @@ base::Result<SalvageOutcome> salvage_own(base::Env& env, const std::string& file
         return visit(saved);
       },
       [&](const backend::SalvageReport& so_far) -> base::Result<> {
-        lost = so_far;
+        for (const backend::SalvageLoss& loss : so_far.losses) {
+          lost.add(loss.tree, loss.first, loss.end);
+          // If a whole tree is reported as lost, perhaps only its root is damaged. The remaining rows then tell what
+          // belongs between them.
+          if (!loss.tree.empty() && (!loss.first.empty() || loss.end)) damaged.add(loss.tree, loss.first, loss.end);
+        }
         for (; next != small.end(); ++next) ETCDPP_TRY(visit({next->first.first, next->first.second, next->second}));
         return {};
       }));

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include <etcdpp/mvcc/tree_index.h>
@@ -20,7 +21,7 @@ struct RebuiltIndex {
   CompactionMarks marks;
 };
 
-/// Damaged rows are counted in the context and left out.
-base::Result<RebuiltIndex> rebuild_index(Context& context, Source& source);
+/// Indexes the keys that `wanted` accepts, or all. Damaged rows are counted in the context and left out.
+base::Result<RebuiltIndex> rebuild_index(Context& context, Source& source, const std::function<bool(base::BytesView key)>& wanted = {});
 
 }  // namespace etcdpp::inspect::database

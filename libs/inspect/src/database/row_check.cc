@@ -74,9 +74,12 @@ void RowCheck::check_buckets(Source& source) {
     found({"the list of buckets", "cannot be read: " + known.error().message()});
     return;
   }
+  std::vector<Bucket> missing;
   for (const Bucket bucket : backend::kBuckets)
-    if (std::find(known->begin(), known->end(), bucket) == known->end())
-      found({"bucket " + std::string(backend::bucket_name(bucket)), "is missing"});
+    if (std::find(known->begin(), known->end(), bucket) == known->end()) missing.push_back(bucket);
+  // `etcdctl backup` of etcd 3.4 deletes exactly these, and a start creates them again.
+  if (missing == std::vector{Bucket::kCluster, Bucket::kMembers, Bucket::kMembersRemoved}) missing.clear();
+  for (const Bucket bucket : missing) found({"bucket " + std::string(backend::bucket_name(bucket)), "is missing"});
   if (const auto foreign = source.foreign_buckets())
     for (const auto& name : *foreign) found({"bucket " + in_quotes(name), "is unknown to etcd"});
 }

@@ -11,6 +11,7 @@
 
 #include "key_rows.h"
 #include "message_parse.h"
+#include "starred_values.h"
 
 namespace etcdpp::inspect::database {
 
@@ -29,19 +30,25 @@ std::string permission_name(authpb::Permission_Type type) {
   }
 }
 
-std::string key_value_text(const mvcc::RowKey& row, const mvcc::KeyValue& kv) {
+std::string stored_value_text(const mvcc::KeyValue& kv, const Options& options) {
+  constexpr std::size_t kLongest = 64;
+  if (options.secrets == kubernetes::Secrets::kStarred && kubernetes::may_hold_secret(kv.key, kv.value)) return stars_for(kv.value);
+  return options.full || kv.value.size() <= kLongest ? in_quotes(kv.value) : in_quotes(kv.value.substr(0, kLongest)) + "...";
+}
+
+std::string key_value_text(const mvcc::RowKey& row, const mvcc::KeyValue& kv, const Options& options) {
   if (row.tombstone) return "tombstone key=" + in_quotes(kv.key);
   return "put key=" + in_quotes(kv.key) + " create=" + std::to_string(kv.create_revision) +
          " mod=" + std::to_string(kv.mod_revision) + " version=" + std::to_string(kv.version) +
          " lease=" + base::hex(static_cast<std::uint64_t>(kv.lease)) + " value(" + std::to_string(kv.value.size()) +
-         ")=" + in_quotes(kv.value);
+         ")=" + stored_value_text(kv, options);
 }
 
-RowText key_row(base::BytesView key, base::BytesView value) {
+RowText key_row(base::BytesView key, base::BytesView value, const Options& options) {
   const auto row = mvcc::decode_row_key(key);
   const auto kv = mvcc::decode_key_value(value);
-  if (!row || !kv) return {"0x" + base::hex(key), "0x" + base::hex(value), false};
-  return {revision_text(row->revision), key_value_text(*row, *kv)};
+  if (!row || !kv) return {"0x" + base::hex(key), hides_undecodable(options.secrets, value) ? stars_for(value) : "0x" + base::hex(value), false};
+  return {revision_text(row->revision), key_value_text(*row, *kv, options)};
 }
 
 RowText meta_row(base::BytesView key, base::BytesView value) {
@@ -78,7 +85,7 @@ RowText auth_row(base::BytesView key, base::BytesView value) {
 // The hash of a password is not shown in text; `-o json` has the bytes.
 RowText user_row(base::BytesView key, base::BytesView value) {
   authpb::User user;
-  if (!parse(value, user)) return as_bytes(key, value);
+  if (!parse(value, user)) return {in_quotes(key), std::to_string(value.size()) + " bytes", false};
   std::string text = "roles=[";
   for (int i = 0; i < user.roles_size(); ++i) text += (i ? " " : "") + in_quotes(user.roles(i));
   text += "] password=" + std::to_string(user.password().size()) + " bytes";
@@ -100,9 +107,9 @@ RowText role_row(base::BytesView key, base::BytesView value) {
 
 }  // namespace
 
-RowText row_text(Bucket bucket, base::BytesView key, base::BytesView value) {
+RowText row_text(Bucket bucket, base::BytesView key, base::BytesView value, const Options& options) {
   switch (bucket) {
-    case Bucket::kKey: return key_row(key, value);
+    case Bucket::kKey: return key_row(key, value, options);
     case Bucket::kMeta: return meta_row(key, value);
     case Bucket::kLease: return lease_row(key, value);
     case Bucket::kAlarm: return alarm_row(key, value);

@@ -7,6 +7,7 @@
 #include <etcdpp/mvcc/revision.h>
 
 #include "compaction_evidence.h"
+#include "one_commit.h"
 #include "spill.h"
 
 namespace etcdpp::inspect::database {
@@ -119,6 +120,7 @@ base::Result<Exit> salvage_command(Context& context) {
   ETCDPP_ASSIGN(const std::string file, find_database(context.env, options.path));
   ETCDPP_ASSIGN(const auto engine, detect_engine(context.env, file));
   if (!engine) return context.open(file).error();
+  const CommitWatch watch(context.env, file);
   ETCDPP_ASSIGN(const auto output, bolt::FileWriter::create(context.env, options.other));
 
   // The file is read more than once. The first pass collects only the rows outside of the trees, and the last one
@@ -150,6 +152,7 @@ base::Result<Exit> salvage_command(Context& context) {
     }
     return merge.add(row);
   }));
+  ETCDPP_TRY(watch.check());
   ETCDPP_TRY(merge.finish());
   ETCDPP_ASSIGN(const bolt::Plan plan, output->finish(options.snapshot));
   context.progress.clear();

@@ -3,26 +3,78 @@
 #include <cerrno>
 #include <cstring>
 
+#include <etcdpp/backend/errc.h>
 #include <etcdpp/bolt/errc.h>
+
+#include "key_rows.h"
+#include "older_commit.h"
+#include "one_commit.h"
 
 namespace etcdpp::inspect::database {
 
+namespace {
+
+class OvertakenCategory final : public std::error_category {
+ public:
+  const char* name() const noexcept override { return "inspect.database"; }
+  std::string message(int) const override { return "a running member has changed the database while it was read"; }
+};
+
+std::error_code overtaken_code() {
+  static const OvertakenCategory category;
+  return {1, category};
+}
+
+}  // namespace
+
 base::Error enough() { return base::Error(std::make_error_code(std::errc::operation_canceled)); }
 bool is_enough(const base::Error& error) { return error.code == std::make_error_code(std::errc::operation_canceled); }
+
+base::Error overtaken(std::string context) { return base::Error(overtaken_code(), std::move(context)); }
+bool is_overtaken(const base::Error& error) {
+  return error.code == overtaken_code() || error.code == bolt::Errc::kBusy || error.code == std::errc::device_or_resource_busy;
+}
 
 base::Result<> Source::scan(Bucket bucket, const RowVisitor& visit) {
   auto scanned = do_scan(bucket, [&](const Row& row) -> base::Result<> {
     if (progress_) progress_->add(row.key.size() + row.value.size());
     return visit(row);
   });
-  if (!scanned && is_enough(scanned.error())) return {};
-  return scanned;
+  if (!scanned && !is_enough(scanned.error())) return scanned;
+  return bucket == Bucket::kKey ? check_no_row_removed() : base::Result<>();
 }
 
 base::Result<> Source::scan_rows_from(base::BytesView first, const RowVisitor& visit) {
-  auto scanned = do_scan_rows(first, visit);
-  if (!scanned && is_enough(scanned.error())) return {};
-  return scanned;
+  auto scanned = do_scan_rows(first, [&](const Row& row) -> base::Result<> {
+    if (progress_) progress_->add(row.key.size() + row.value.size());
+    return visit(row);
+  });
+  if (!scanned && !is_enough(scanned.error())) return scanned;
+  return check_no_row_removed();
+}
+
+base::Result<> Source::find_rows(std::span<const mvcc::Revision> wanted, const RowVisitor& visit) {
+  // After this many other rows, a new search from the root is quicker than reading on.
+  constexpr int kMostPassed = 64;
+  while (!wanted.empty()) {
+    const std::size_t before = wanted.size();
+    int passed = 0;
+    base::Result<> visited;
+    const base::Result<> scanned = do_scan_rows(mvcc::RowKeyBytes(wanted.front(), false), [&](const Row& row) -> base::Result<> {
+      if (progress_) progress_->add(row.key.size() + row.value.size());
+      if (row.key != mvcc::RowKeyBytes(wanted.front(), false).view() || !row.intact) return ++passed < kMostPassed ? base::Result<>() : enough();
+      passed = 0;
+      wanted = wanted.subspan(1);
+      visited = visit(row);
+      return visited && !wanted.empty() ? base::Result<>() : enough();
+    });
+    if (!visited) return is_enough(visited.error()) ? base::Result<>() : visited;
+    if (!scanned && !is_enough(scanned.error())) return scanned;
+    if (wanted.size() < before) continue;
+    ETCDPP_TRY(check_no_row_removed());
+    return base::Error(backend::Errc::kDamaged, path() + ": the tree does not lead to the row of revision " + revision_text(wanted.front()));
+  }
+  return {};
 }
 
 void Source::show(base::ProgressBar& progress, const std::string& what) {
@@ -72,15 +124,12 @@ base::Result<std::optional<Engine>> detect_engine(base::Env& env, const std::str
   return std::optional(own > bolt ? Engine::kOwn : Engine::kBbolt);
 }
 
-base::Result<std::unique_ptr<Source>> open_source(base::Env& env, const std::string& path) {
-  ETCDPP_ASSIGN(const std::string file, find_database(env, path));
-  ETCDPP_ASSIGN(const auto engine, detect_engine(env, file));
-  if (!engine) return base::Error(bolt::Errc::kNotADatabase, file + ": the file is neither a database of etcdpp (LMDB) nor of etcd (bbolt)");
-  return *engine == Engine::kOwn ? open_own_source(env, file) : open_bolt_source(env, file);
-}
-
 base::Result<SalvageOutcome> salvage(base::Env& env, const std::string& path, Engine engine, const SavedRowVisitor& visit) {
-  return engine == Engine::kOwn ? salvage_own(env, path, visit) : salvage_bolt(env, path, visit);
+  const CommitWatch watch(env, path);
+  const auto lost = find_lost_commit(env, path);
+  auto outcome = lost ? salvage_older_commit(env, path, engine, *lost, visit) : salvage_newest_commit(env, path, engine, visit);
+  ETCDPP_TRY(watch.check());
+  return outcome;
 }
 
 base::Result<> find_earlier_trees(base::Env& env, const std::string& path, Engine engine, std::int64_t compacted, const EarlierTreeVisitor& visit) {

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <map>
 #include <queue>
 
 #include "key_rows.h"
@@ -48,6 +49,12 @@ struct BigValue {
   mvcc::Revision revision;
 };
 
+struct BucketTotals {
+  base::Bytes name;
+  std::uint64_t rows = 0;
+  std::uint64_t bytes = 0;
+};
+
 struct PrefixTotals {
   std::uint64_t keys = 0;
   std::uint64_t live_keys = 0;
@@ -83,10 +90,11 @@ class Stats {
     ETCDPP_ASSIGN(marks_, read_compaction_marks(source));
     ETCDPP_ASSIGN(facts_, source.facts());
     source.show(context_.progress, "reading rows");
+    ETCDPP_TRY(read_other_buckets(source));
     return scan_key_rows(context_, source, [&](const KeyRow& row) -> base::Result<> {
+      revision_ = row.at.revision.main;
       if (row.row.value.empty()) return {};
       const std::uint64_t bytes = row.row.key.size() + row.row.value.size();
-      revision_ = row.at.revision.main;
       ++totals_.rows;
       totals_.bytes += bytes;
       totals_.value_bytes += row.kv.value.size();
@@ -119,13 +127,16 @@ class Stats {
                          {"garbage_revisions", totals_.rows - live_keys_},
                          {"garbage_bytes", totals_.bytes - live_bytes_},
                          {"compacted_revisions_not_deleted_yet", deletable_rows_},
-                         {"compacted_bytes_not_deleted_yet", deletable_bytes_}};
+                         {"compacted_bytes_not_deleted_yet", deletable_bytes_},
+                         {"leases", leases_},
+                         {"other_buckets_bytes", other_bytes_}};
     if (printer.format() == Format::kTable) {
       printer.print_list(summary);
       print_tables(printer);
       return;
     }
     Record record = summary;
+    record.emplace_back("buckets", Json{json_of(bucket_records())});
     record.emplace_back("prefixes", Json{json_of(prefix_records())});
     record.emplace_back("revisions_per_key", Json{json_of(histogram_records())});
     record.emplace_back("most_revisions", Json{json_of(most_revised_records())});
@@ -134,6 +145,37 @@ class Stats {
   }
 
  private:
+  base::Result<> read_other_buckets(Source& source) {
+    const RowVisitor count = [&](const Row& row) -> base::Result<> {
+      context_.bad_checksums += !row.intact;
+      ++others_.back().rows;
+      others_.back().bytes += row.key.size() + row.value.size();
+      other_bytes_ += row.key.size() + row.value.size();
+      return {};
+    };
+    for (const Bucket bucket : backend::kBuckets) {
+      if (bucket == Bucket::kKey) continue;
+      others_.push_back({base::Bytes(backend::bucket_name(bucket))});
+      ETCDPP_TRY(source.scan(bucket, count));
+      if (bucket == Bucket::kLease) leases_ = others_.back().rows;
+    }
+    ETCDPP_ASSIGN(const auto foreign, source.foreign_buckets());
+    for (const base::Bytes& name : foreign) {
+      others_.push_back({name});
+      ETCDPP_TRY(source.scan_foreign(name, count));
+    }
+    return {};
+  }
+
+  std::vector<Record> bucket_records() const {
+    std::vector<BucketTotals> all = others_;
+    all.push_back({base::Bytes(backend::bucket_name(Bucket::kKey)), totals_.rows, totals_.bytes});
+    std::ranges::stable_sort(all, std::greater<>(), &BucketTotals::bytes);
+    std::vector<Record> records;
+    for (const BucketTotals& bucket : all) records.push_back({data_or_hex("bucket", bucket.name), {"rows", bucket.rows}, {"bytes", bucket.bytes}});
+    return records;
+  }
+
   void count_keys() {
     Largest<std::size_t> most(top_);
     for (std::size_t i = 0; i < table_.entries().size(); ++i) {
@@ -207,6 +249,7 @@ class Stats {
       printer.begin_table(title);
       for (const Record& record : records) printer.print(record);
     };
+    table("Bytes by bucket", bucket_records());
     table("Bytes by prefix", prefix_records());
     table("Revisions per key", histogram_records());
     table("Keys with most revisions", most_revised_records());
@@ -240,6 +283,9 @@ class Stats {
   std::int64_t revision_ = 1;
   KeyTable table_;
   Totals totals_;
+  std::vector<BucketTotals> others_;
+  std::uint64_t leases_ = 0;
+  std::uint64_t other_bytes_ = 0;
   std::uint64_t deletable_rows_ = 0;
   std::uint64_t deletable_bytes_ = 0;
   Largest<BigValue> biggest_;

@@ -1,5 +1,7 @@
 #include <etcdpp/bolt/trailer.h>
+#include <etcdpp/inspect/database/lost_commit.h>
 
+#include "one_commit.h"
 #include "row_check.h"
 
 namespace etcdpp::inspect::database {
@@ -34,10 +36,11 @@ base::Result<Exit> verify_command(Context& context) {
   ETCDPP_ASSIGN(const auto engine, detect_engine(context.env, file));
   if (!engine) return context.open(file).error();
   Findings findings(context.printer);
-  bool overtaken = false;
+  bool in_use = false, only_behind = false;
   std::uint64_t rows = 0, pages = 0;
   std::optional<std::uint64_t> free_pages;
-  const auto source = context.open(file);
+  const CommitWatch watch(context.env, file);
+  const auto source = open_moving_source(context.env, file);
   if (!source) {
     findings.add({"the file", source.error().message()});
   } else {
@@ -45,10 +48,12 @@ base::Result<Exit> verify_command(Context& context) {
     pages = facts.pages;
     context.progress.begin("walking pages", 0);
     ETCDPP_ASSIGN(const PageCheck check, (*source)->check_pages());
-    overtaken = check.overtaken;
+    in_use = check.overtaken;
     free_pages = check.free_pages;
     for (const Problem& problem : check.problems) findings.add(problem);
     findings.add_unlisted(check.problem_count - check.problems.size());
+    const auto lost = find_lost_commit(context.env, file);
+    if (lost && lost->certain) findings.add(lost->problem);
     if (*engine == Engine::kBbolt) {
       ETCDPP_ASSIGN(const bolt::Trailer trailer, bolt::check_trailer(context.env, file));
       if (trailer == bolt::Trailer::kWrong) findings.add({"the last 32 bytes", "the SHA-256 at the end of the snapshot does not match the database"});
@@ -56,16 +61,17 @@ base::Result<Exit> verify_command(Context& context) {
     RowCheck check_rows([&](const Problem& problem) { findings.add(problem); });
     check_rows.run(**source, context.progress);
     rows = check_rows.rows();
+    if (lost && !lost->certain) {
+      only_behind = findings.count() == 0;
+      findings.add(lost->problem);
+    }
     // Rows of different commits do not have to match. If the file has changed meanwhile, the result says nothing about
     // it.
-    if (const auto now = context.open(file)) {
-      ETCDPP_ASSIGN(const FileFacts later, (*now)->facts());
-      overtaken |= later.transaction != facts.transaction;
-    }
+    in_use |= !watch.check();
   }
   context.progress.clear();
   const bool whole = findings.count() == 0;
-  const char* verdict = whole && !overtaken ? "whole" : overtaken ? "the database is being written to: no verdict" : "damaged";
+  const char* verdict = whole && !in_use ? "whole" : in_use ? "the database is being written to: no verdict" : only_behind ? "valid, but the file has a later state" : "damaged";
   context.printer.print_list({{"file", Data{file}},
                               {"verdict", Text{verdict}},
                               {"problems", findings.count()},
@@ -73,7 +79,7 @@ base::Result<Exit> verify_command(Context& context) {
                               {"pages", pages},
                               field_if(free_pages.has_value(), "free_pages", free_pages.value_or(0)),
                               {"rows", rows}});
-  return overtaken ? Exit::kNoVerdict : whole ? Exit::kFine : Exit::kDamage;
+  return in_use ? Exit::kNoVerdict : whole ? Exit::kFine : Exit::kDamage;
 }
 
 }  // namespace etcdpp::inspect::database

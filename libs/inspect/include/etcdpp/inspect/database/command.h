@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <limits>
 #include <optional>
 #include <string>
@@ -20,7 +21,7 @@ enum class Exit {
   kDamage = 1,     ///< something in the database is damaged or lost
   kCannot = 2,     ///< the database cannot be read at all, or the usage was wrong
   kNo = 3,         ///< the answer is no: `get` found no such key, or `diff` found differences
-  kNoVerdict = 4,  ///< the database is being written to too fast to check all of it
+  kNoVerdict = 4,  ///< the database is being written to too fast for a consistent answer
 };
 
 /// The flags of all commands.
@@ -37,8 +38,8 @@ struct Options {
   bool full = false;
   bool raw = false;
   bool salvage = false;  ///< also read rows that the damaged trees no longer reach
-  bool deleted = false;  ///< `get` shows the last value of a deleted key
-  kubernetes::Secrets secrets = kubernetes::Secrets::kStarred;  ///< only YAML output masks Secrets
+  bool deleted = false;  ///< `get` shows the last value of a deleted key; `ls` lists the deleted keys
+  kubernetes::Secrets secrets = kubernetes::Secrets::kStarred;  ///< tables and YAML mask Secrets; JSON does not
   bool snapshot = false;
   std::string bbolt;
   std::int64_t depth = 2;
@@ -56,6 +57,10 @@ struct Context {
   std::uint64_t undecodable = 0;
 
   base::Result<std::unique_ptr<Source>> open(const std::string& path) const { return open_source(env, path); }
+  /// Opens a database for a command that reads only the buckets `key`, `meta` and `needed`.
+  base::Result<std::unique_ptr<Source>> open_only(const std::string& path, std::initializer_list<Bucket> needed = {}) const {
+    return open_source(env, path, {needed.begin(), needed.size()});
+  }
   /// Row visitors return this result. Once the output is closed, the result is enough(), which ends the scan.
   base::Result<> go_on() const { return printer.out().closed() ? base::Result<>(enough()) : base::Result<>(); }
 };

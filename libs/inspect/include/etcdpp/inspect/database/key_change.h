@@ -29,7 +29,8 @@ struct KeyChange {
 const char* event_of(const KeyChange& change);
 
 /// Prints a change as a row of a table, as a JSON object, or as a YAML document. For the first value of a key, the YAML document has all
-/// fields. For a later value, it has only the fields that differ from the value before, which `values` remembers.
+/// fields. For a later value, it has only the fields that differ from the value before, which `values` remembers. `values` also says
+/// whether a table or a YAML document stars Secrets.
 void print_change(Printer& printer, const KeyChange& change, kubernetes::ValueHistory& values);
 
 }  // namespace etcdpp::inspect::database

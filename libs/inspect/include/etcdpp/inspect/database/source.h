@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,12 @@ using RowVisitor = std::function<base::Result<>(const Row& row)>;
 /// The "error" that a visitor returns when it has seen enough. It ends the scan without being a failure.
 base::Error enough();
 bool is_enough(const base::Error& error);
+
+/// The error when a running member has changed the file so that the answer would be incomplete or would mix commits.
+/// Another attempt may succeed.
+base::Error overtaken(std::string context);
+/// Also recognises the errors with which the readers of backend and bolt give up on a busy member.
+bool is_overtaken(const base::Error& error);
 
 enum class Engine { kOwn, kBbolt };
 
@@ -90,13 +97,17 @@ struct SalvageOutcome {
 
 /// An opened database, of etcdpp (LMDB) or of etcd (bbolt). Every command reads through this class.
 ///
-/// It only reads, and takes no lock. If a member is running, rows may belong to different commits. Threads: one.
-/// Errors: those of backend and bolt.
+/// It only reads, and takes no lock. A source from open_source() shows one commit, even if a member is running. A scan
+/// that cannot keep this promise, because a compaction has removed rows meanwhile, ends with overtaken(); the rows that
+/// it has visited may then be incomplete. With the other sources, rows may belong to different commits.
+/// Threads: one. Errors: overtaken(), and those of backend and bolt.
 class Source {
  public:
   virtual ~Source() = default;
   virtual const std::string& path() const = 0;
   virtual base::Result<FileFacts> facts() = 0;
+  /// The same as facts().transaction, but the sources of files read nothing for it.
+  virtual std::uint64_t transaction() { return facts().value_or(FileFacts()).transaction; }
   virtual base::Result<PageCheck> check_pages() = 0;
   /// Compares the rows with other data of the file, which may show that rows are missing. Without this check, a tree
   /// that was emptied, or replaced by a part of itself, would look valid.
@@ -110,6 +121,11 @@ class Source {
   base::Result<> scan(Bucket bucket, const RowVisitor& visit);
   /// Visits the rows of bucket `key`, beginning with the row key `first`.
   base::Result<> scan_rows_from(base::BytesView first, const RowVisitor& visit);
+  /// Visits the rows of these puts, which an earlier scan has seen. The revisions must ascend. The cost depends on
+  /// their number, not on the size of the database. A compaction does not disturb this unless it removes one of them.
+  base::Result<> find_rows(std::span<const mvcc::Revision> wanted, const RowVisitor& visit);
+  /// Visits the rows of one of foreign_buckets().
+  virtual base::Result<> scan_foreign(base::BytesView /*name*/, const RowVisitor& /*visit*/) { return {}; }
   /// Shows the following scans on the progress bar, with this description.
   void show(base::ProgressBar& progress, const std::string& what);
   base::ProgressBar* progress() const { return progress_; }
@@ -117,6 +133,8 @@ class Source {
  protected:
   virtual base::Result<> do_scan(Bucket bucket, const RowVisitor& visit) = 0;
   virtual base::Result<> do_scan_rows(base::BytesView first, const RowVisitor& visit) = 0;
+  /// Fails if rows of bucket `key` may have been removed since the source was opened.
+  virtual base::Result<> check_no_row_removed() { return {}; }
 
  private:
   base::ProgressBar* progress_ = nullptr;
@@ -124,7 +142,8 @@ class Source {
 
 /// Visits the rows of a database in any state, even if it cannot be opened. First come the rows of the trees, ordered
 /// by bucket name and key. If something was lost, the rows on other pages follow in any order, because they may be the
-/// lost ones.
+/// lost ones. If the newest commit is lost (lost_commit.h), the trees are those of the commit before it. Errors:
+/// overtaken() if a member commits meanwhile.
 base::Result<SalvageOutcome> salvage(base::Env& env, const std::string& path, Engine engine, const SavedRowVisitor& visit);
 
 /// Visits the trees that earlier commits had for bucket `key`. For each tree, the visitor receives the revisions of its
@@ -138,8 +157,12 @@ base::Result<std::string> find_database(base::Env& env, const std::string& path)
 /// Detects whether a file has the format of etcdpp or of etcd. If both meta pages are damaged, it examines the other
 /// pages. The result is empty if the file has neither format.
 base::Result<std::optional<Engine>> detect_engine(base::Env& env, const std::string& file);
-/// Calls find_database(), and opens the file.
+/// Calls find_database(), and opens the newest commit of the file. The buckets other than `key` are read at once and
+/// kept in memory (at most 1 GiB), because a running member overwrites their rows.
 base::Result<std::unique_ptr<Source>> open_source(base::Env& env, const std::string& path);
+/// The same for a caller that needs only the buckets `key`, `meta` and `needed`. The others are not read in advance, so
+/// their rows may belong to later commits.
+base::Result<std::unique_ptr<Source>> open_source(base::Env& env, const std::string& path, std::span<const Bucket> needed);
 
 base::Result<std::unique_ptr<Source>> open_own_source(base::Env& env, const std::string& file);
 base::Result<std::unique_ptr<Source>> open_bolt_source(base::Env& env, const std::string& file);
