@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <mutex>
@@ -22,6 +23,9 @@ namespace etcdpp::server {
 /// Decides when a linearizable read may run: when the leader has confirmed its leadership, and this member has applied
 /// everything that was committed at that time (raft thesis, 6.4). All waiting reads share a round.
 ///
+/// No context is ever sent twice, not even to repeat a round. A leader of etcd 3.5 or 3.6 takes each answer to a heartbeat with that
+/// context for a confirmation. If the context came again, old answers would confirm it, and all reads that have arrived in between.
+///
 /// Threads: request() from any thread, release() from the apply loop, everything else from the raft loop. Limit: each read
 /// is confirmed by its deadline, and answered at most kApplyPatience later.
 class ReadIndexer {
@@ -34,8 +38,10 @@ class ReadIndexer {
   /// later.
   using StartRound = std::function<bool(base::SharedBytes context)>;
 
+  /// A context consists of an id and of `seed`, a random number of this process. So it differs from those of other members and of
+  /// earlier processes, even where the ids are the same.
   ReadIndexer(RequestIdGenerator& ids, const base::Clock& clock, StartRound start_round,
-              base::Logger& logger = base::null_logger());
+              base::Logger& logger = base::null_logger(), std::uint64_t seed = 0);
 
   /// What a read waits for.
   enum class Until {
@@ -46,12 +52,13 @@ class ReadIndexer {
   /// gets kTimeout, kLeaderChanged or kStopped.
   void request(ReadDone done, net::Executor& home, base::Instant deadline, Until until = Until::kApplied);
 
-  /// Starts a round for the new reads, repeats a round that was not answered, and ends the reads whose deadline has
+  /// Starts a round for the new reads, asks again if the leader does not answer, and ends the reads whose deadline has
   /// passed. Returns false if there was nothing to do.
   bool step(AnswerBatch& answers);
-  /// The number of rounds that were repeated, and of reads that were not confirmed in time. Threads: any.
+  /// How often the leader has kept reads waiting, and how often a change of the leader has ended reads. As in etcd, the number of
+  /// reads does not matter. A long silence counts again every 7 s. Threads: any.
   std::uint64_t slow_rounds() const { return slow_.load(std::memory_order_relaxed); }
-  std::uint64_t failed_reads() const { return failed_.load(std::memory_order_relaxed); }
+  std::uint64_t failed_rounds() const { return failed_.load(std::memory_order_relaxed); }
 
   /// The answer of the leader. The reads of this round may run when `state.index` has been applied. `applied` is the
   /// index up to which everything is visible; apply stores it before it calls release().
@@ -60,6 +67,8 @@ class ReadIndexer {
   void release(std::uint64_t applied, AnswerBatch& answers);
   /// The leader has changed. The rounds that were sent to the old one fail, because nobody will answer them.
   void leader_changed(AnswerBatch& answers);
+  /// This member has got a leader. It is asked at once about the reads that wait.
+  void leader_found();
   void fail_all(const base::Error& why, AnswerBatch& answers);
 
  private:
@@ -70,15 +79,19 @@ class ReadIndexer {
     Until until;
   };
   struct Round {
-    std::uint64_t context;
+    std::uint64_t id;
     base::Instant asked_at;
-    std::vector<Read> reads;
+    std::vector<Read> reads;  ///< Empty if the round only repeats those before it.
   };
   void answer(std::vector<Read> reads, const base::Result<>& result, AnswerBatch& answers);
-  bool ask(Round& round);
+  void ask(std::vector<Read> reads, base::Instant now);
+  bool end_late_rounds(base::Instant now, AnswerBatch& answers);
+  void drop_needless_rounds();
+  void note_retry();
   void end_late_waits(AnswerBatch& answers) ETCDPP_WITH_LOCK(mutex_);
 
   RequestIdGenerator& ids_;
+  const std::uint64_t seed_;
   const base::Clock& clock_;
   const StartRound start_round_;
   base::Logger& logger_;
@@ -90,8 +103,12 @@ class ReadIndexer {
   std::atomic<std::uint64_t> slow_{0};
   std::atomic<std::uint64_t> failed_{0};
 
-  // Only the raft loop uses this.
-  std::vector<Round> rounds_;
+  // Only the raft loop uses these.
+  std::deque<Round> rounds_;  // the first one has reads
+  base::Instant repeated_at_{};
+  base::Instant next_deadline_ = base::Instant::max();  // no read of a round must be ended before
+  std::uint64_t retries_ = 0;                           // since the last answer
+  bool must_ask_ = false;                               // the newest round has not reached the present leader
 };
 
 }  // namespace etcdpp::server

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include <atomic>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -141,4 +142,59 @@ TEST_CASE("read indexer: a confirmed read waits for a slow apply loop, but not f
   f.step();
   f.release(6);
   CHECK(f.log == "a etcdserver: request timed out;b ok;");
+}
+
+TEST_CASE("read indexer: no context is sent twice, and the answer to any of them counts") {
+  for (const std::size_t answered : {0, 1, 2}) {
+    Fixture f;
+    f.ask("a");
+    for (int i = 0; i < 3; ++i) {
+      f.step();
+      f.clock.advance(std::chrono::milliseconds(500));
+    }
+    std::set<std::string> contexts;
+    for (const base::SharedBytes& context : f.rounds) contexts.emplace(context.view());
+    REQUIRE(contexts.size() == 3);
+    f.ask("later");
+    f.step();
+    f.confirm({0, f.rounds[answered]});
+    CHECK(f.log == "a ok;");
+  }
+}
+
+TEST_CASE("read indexer: the same id of another process confirms nothing") {
+  Fixture f;
+  f.ask("a");
+  f.step();
+  std::string foreign(f.rounds[0].view());
+  ++foreign.back();
+  f.confirm({0, base::SharedBytes(foreign)});
+  CHECK(f.log.empty());
+}
+
+TEST_CASE("read indexer: a silent leader is asked again and counted once, however many rounds wait") {
+  Fixture f;
+  constexpr std::size_t kReads = 3000;
+  for (std::size_t i = 0; i < kReads; ++i) {
+    f.ask("r");
+    f.step();
+    f.clock.advance(std::chrono::milliseconds(1));
+  }
+  CHECK(f.rounds.size() == kReads + 5);
+  CHECK(f.indexer.slow_rounds() == 1);
+  f.indexer.leader_changed(f.answers);
+  CHECK(f.indexer.failed_rounds() == 1);
+}
+
+TEST_CASE("read indexer: a new leader is asked at once") {
+  Fixture f;
+  f.ask("a");
+  f.step();
+  f.indexer.leader_found();
+  f.step();
+  f.step();
+  REQUIRE(f.rounds.size() == 2);
+  f.confirm({0, f.rounds[1]});
+  CHECK(f.log == "a ok;");
+  CHECK(f.indexer.slow_rounds() == 0);
 }

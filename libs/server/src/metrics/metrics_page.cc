@@ -75,10 +75,10 @@ void MetricsPage::collect_server(Families& families) const {
   metrics.range_reads.collect(families, "etcd_server_range_duration_seconds", "Time to read a range, up to the first byte of its answer.", {});
   families.counter("etcd_server_slow_apply_total", "Entries that took longer to apply than --warning-apply-duration.",
                    number(metrics.slow_applies.value()));
-  families.counter("etcd_server_slow_read_indexes_total", "Rounds of ReadIndex that had to be asked again.",
+  families.counter("etcd_server_slow_read_indexes_total", "Times that the leader kept linearizable reads waiting for 500 ms or more.",
                    number(cluster_.read_indexer().slow_rounds()));
-  families.counter("etcd_server_read_indexes_failed_total", "Linearizable reads that were not confirmed.",
-                   number(cluster_.read_indexer().failed_reads()));
+  families.counter("etcd_server_read_indexes_failed_total", "Times that a change of the leader ended linearizable reads.",
+                   number(cluster_.read_indexer().failed_rounds()));
   const config::FeatureGates& gates = basics_.config.feature_gates;
   const auto gate = [&](const char* name, const char* stage, bool on) {
     families.gauge("etcd_server_feature_enabled", "1 for each feature gate that is open.", on, {{"name", name}, {"stage", stage}});
