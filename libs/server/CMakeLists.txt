@@ -9,7 +9,7 @@ etcdpp_add_library(server
     src/rpc/auth_service.cc src/rpc/cluster_service.cc src/rpc/health_service.cc src/rpc/history_loop.cc src/rpc/hub_host.cc src/rpc/interceptors.cc src/rpc/leader_watch.cc src/rpc/kv_service.cc src/rpc/lease_service.cc src/rpc/maintenance_service.cc
     src/rpc/range_answer.cc src/rpc/range_stream.cc src/rpc/request_log.cc src/rpc/row_producer.cc src/rpc/service.cc src/rpc/small_reads.cc src/rpc/snapshot_places.cc src/rpc/snapshot_sender.cc src/rpc/status_map.cc src/rpc/validation.cc src/rpc/lease_lists.cc src/rpc/local_call.cc src/rpc/local_client.cc
     src/rpc/call_queue.cc src/rpc/watch_response.cc src/rpc/watch_service.cc
-    src/network/corruption_checks.cc src/network/initial_check.cc src/network/peer_client.cc src/network/peer_endpoints.cc src/network/peer_network.cc src/network/snapshot_transfers.cc src/network/state_watch.cc src/network/succession.cc
+    src/network/corruption_checks.cc src/network/initial_check.cc src/network/peer_client.cc src/network/peer_endpoints.cc src/network/peer_network.cc src/network/snapshot_transfers.cc src/network/state_watch.cc
     src/discovery_dns.cc src/discovery_registry.cc src/joining.cc src/key_hasher.cc src/lone_survivor.cc src/low_priority_threads.cc src/member_changes.cc src/membership_rules.cc
     src/applied_state.cc src/apply_loop.cc src/auto_compactor.cc src/bootstrap.cc src/cluster.cc src/cluster_version.cc src/committer.cc src/conf_state_json.cc src/database_position.cc src/errc.cc src/member.cc src/memory_lock.cc src/free_memory.cc src/deep_stack.cc src/entry_decoder.cc src/legacy_request.cc
     src/answer_size.cc src/comparison_memo.cc src/long_answer.cc src/membership.cc src/offline_takeover.cc src/outgoing_snapshot.cc src/primary_lessor.cc
@@ -19,6 +19,7 @@ etcdpp_add_library(server
     src/standstill.cc src/state_comparison.cc src/storage.cc src/takeover.cc src/threads.cc src/transfer_holds.cc src/txn_comparison.cc src/waiters.cc
     src/wal_loop.cc
     src/tls/auto_tls.cc src/tls/member_tls.cc src/tls/ports.cc
+    src/succession.cc src/unsent_proposals.cc src/network/lease_batches.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::wal etcdpp::backend etcdpp::mvcc etcdpp::exchange etcdpp::lease etcdpp::net etcdpp::gateway etcdpp::transport etcdpp::messages
   PRIVATE_DEPS etcdpp::proto OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json)
 

@@ -112,6 +112,7 @@ void Node::take(Input& input) {
                  [&](Proposal& it) { hold(std::move(it)); },
                  [&](Receive& it) {
                    peer_bytes_.fetch_sub(it.cost, std::memory_order_relaxed);
+                   if (!owner_.admits(it.message)) return;
                    const NodeId from = it.message.from;
                    const MessageType type = it.message.type;
                    if (type == MessageType::kProp && !takes_proposals())

@@ -62,6 +62,7 @@ class Raft {
   Index pending_conf_index() const { return pending_conf_index_; }
   Index snapshot_index() const { return snapshot_index_; }
   bool may_campaign_alone() const;
+  void campaign_with_pre_vote() { hup(Campaign::kPreElection); }
   Status status() const;
 
   std::vector<Message>& messages() { return messages_; }

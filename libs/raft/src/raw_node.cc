@@ -189,6 +189,10 @@ SoftState RawNode::soft_state() const { return raft_->soft_state(); }
 Term RawNode::term() const { return raft_->term(); }
 Index RawNode::committed() const { return raft_->log().committed(); }
 Index RawNode::applied() const { return raft_->log().applied(); }
+std::pair<Term, Index> RawNode::last_entry() const {
+  const EntryId last = raft_->log().last_entry_id();
+  return {last.term, last.index};
+}
 Index RawNode::pending_snapshot() const {
   const auto& snapshot = raft_->log().unstable().snapshot();
   return snapshot ? snapshot->metadata.index : 0;
@@ -197,6 +201,7 @@ Index RawNode::pending_snapshot() const {
 void RawNode::transfer_leader(NodeId transferee) {
   static_cast<void>(raft_->step({.type = MessageType::kTransferLeader, .from = transferee}));
 }
+void RawNode::campaign_with_pre_vote() { raft_->campaign_with_pre_vote(); }
 void RawNode::forget_leader() { static_cast<void>(raft_->step({.type = MessageType::kForgetLeader})); }
 
 void RawNode::read_index(base::SharedBytes context) {

@@ -99,7 +99,7 @@ base::Result<> Member::assemble(Bootstrapped boot) {
   ids_ = std::make_unique<RequestIdGenerator>(boot_.member_id, options_.clock.wall_milliseconds());
   read_indexer_ = std::make_unique<ReadIndexer>(*ids_, options_.clock,
                                                 [this](base::SharedBytes c) { return raft_loop_->start_read_index(std::move(c)); },
-                                                options_.logger);
+                                                options_.logger, options_.seed);
 
   const std::shared_ptr<AppliedState> state = std::move(boot_.applied);
   mvcc::Store& store = state->store;
@@ -128,6 +128,13 @@ base::Result<> Member::assemble(Bootstrapped boot) {
       .election_timeout = config.election_timeout,
       .on_following = [this] { tasks_.post([this] { publish_attributes(); }); },
       .on_not_leading = [this] { tasks_.post([this] { primary_lessor_->demote(); }); },
+      .on_lost_leader_ended =
+          [this] {
+            tasks_.post([this, lost = state_.leader_lost_at.load()] {
+              ended_loss_ = lost;
+              answer_proposals_of_ended_leader();
+            });
+          },
   };
   raft_loop_ = std::make_unique<RaftLoop>(std::move(raw), std::move(boot_.raft_storage), kInboxBytes, std::move(raft_ports));
   proposer_ = std::make_unique<Proposer>(*raft_loop_, waiters_, *ids_, state_, options_.clock,
@@ -376,15 +383,15 @@ void Member::tick() {
 void Member::run_due(base::Instant now) {
   last_turn_.store(now.time_since_epoch().count(), std::memory_order_relaxed);
   tasks_.run_due(now);
-  end_proposals(now);
+  end_proposals(waiters_.take_expired(now));
   primary_lessor_->tick(now);
   if (now >= next_version_look_) look_at_versions();
   compact_history();
   watch_commits(now);
 }
 
-void Member::end_proposals(base::Instant latest) {
-  for (Waiter& waiter : waiters_.take_expired(latest)) {
+void Member::end_proposals(std::vector<Waiter> waiters) {
+  for (Waiter& waiter : waiters) {
     state_.proposals_failed.fetch_add(1, std::memory_order_relaxed);
     const base::Error why = timeout_error(waiter.deadline - options_.config.request_timeout());
     tasks_.answers().answer(std::move(waiter), why);
@@ -401,8 +408,14 @@ base::Error Member::timeout_error(base::Instant begin) {
 }
 
 void Member::answer_lost_proposals() {
-  const base::Instant lost(base::Duration(state_.leader_lost_at.load(std::memory_order_relaxed)));
-  if (lost != base::Instant{}) tasks_.run_later(kLostPause, [this, latest = lost + options_.config.request_timeout()] { end_proposals(latest); });
+  overtaken_loss_ = state_.leader_lost_at.load(std::memory_order_relaxed);
+  if (overtaken_loss_ == 0) return;
+  answer_proposals_of_ended_leader();
+  tasks_.run_later(kLostPause, [this, lost = base::Instant(base::Duration(overtaken_loss_))] { end_proposals(waiters_.take_proposed_until(lost)); });
+}
+
+void Member::answer_proposals_of_ended_leader() {
+  if (ended_loss_ == overtaken_loss_) end_proposals(waiters_.take_proposed_until(base::Instant(base::Duration(ended_loss_))));
 }
 
 void Member::compact_history() {

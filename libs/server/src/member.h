@@ -160,8 +160,10 @@ class Member final {
   /// Proposals that were sent to the last leader, and have not been applied by now, will hardly ever be. Their clients need not wait
   /// for the whole time limit.
   void answer_lost_proposals();
-  /// Ends the proposals whose deadline is not after `latest`.
-  void end_proposals(base::Instant latest);
+  /// A leader whose process has ended passes nothing on. So its proposals are lost as soon as an entry of a later term is applied.
+  void answer_proposals_of_ended_leader();
+  /// Tells these waiters that their proposals have timed out.
+  void end_proposals(std::vector<Waiter> waiters);
   /// The likely reason why a proposal that was made at `begin` has timed out.
   base::Error timeout_error(base::Instant begin);
   void publish_attributes();
@@ -227,6 +229,8 @@ class Member final {
   std::uint64_t watched_index_ = 0;                // this index was applied at watched_since_, and is not committed yet
   base::Instant watched_since_{};
   base::Instant next_version_look_{};
+  std::int64_t overtaken_loss_ = 0;  // the last value of leader_lost_at after which an entry of a new term was applied
+  std::int64_t ended_loss_ = 0;      // the last value of leader_lost_at whose leader has ended
   bool publishing_ = false;  // our attributes are proposed, or will be
 };
 

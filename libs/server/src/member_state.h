@@ -24,6 +24,8 @@ struct MemberState {
   std::atomic<std::uint64_t> late_heartbeats{0};
   /// The time when this member last lost a leader, in nanoseconds of the monotonic clock. 0 means never.
   std::atomic<std::int64_t> leader_lost_at{0};
+  /// Until this time, in the same unit, this member is electing the successor of a leader whose process has ended (Succession).
+  std::atomic<std::int64_t> succession_until{0};
   /// At the last tick: how long the oldest applied change has been waiting for its commit to the database, in nanoseconds.
   /// The time stays at zero while the member applies or commits very many rows.
   std::atomic<std::int64_t> uncommitted_for{0};
@@ -40,6 +42,9 @@ struct MemberState {
 
   bool is_leader() const { return leader.load(std::memory_order_relaxed) == member_id; }
   bool has_leader() const { return leader.load(std::memory_order_relaxed) != raft::kNone; }
+  /// Whether a call that requires a leader may begin. It waits out a fast election. A member of etcd would let it pass as well,
+  /// because it believes in the old leader for an election timeout.
+  bool expects_leader(base::Instant now) const { return leader.load() != raft::kNone || now.time_since_epoch().count() < succession_until.load(); }
 };
 
 }  // namespace etcdpp::server

@@ -43,6 +43,10 @@ class Peers {
   /// Since when messages have passed between this member and the other. Empty while they do not. The default is for networks
   /// in memory: since the start.
   virtual std::optional<base::Instant> active_since(raft::NodeId) const { return base::Instant{}; }
+  /// The measured round trip time to the other member, also if it has just gone. Zero if it is not known.
+  virtual base::Duration round_trip(raft::NodeId) const { return {}; }
+  /// Steps the raft loop at this time, which replaces that of the call before. The default leaves it to the next tick.
+  virtual void wake_at(base::Instant) {}
 };
 
 /// For a cluster of one member. Raft creates messages only for members of its configuration, so there are none.

@@ -38,7 +38,7 @@ namespace etcdpp::server {
 /// revoked. On another member than the leader, renewals go to the leader.
 ///
 /// Threads: tasks of the task loop. So neither the log nor apply delays a renewal. Limits: the bytes of revocations and
-/// checkpoints in flight; one waiting renewal per keep-alive stream, up to the request timeout. In etcd, see server/lease (renew,
+/// checkpoints in flight; the renewals that keep-alive streams have begun, up to the request timeout. In etcd, see server/lease (renew,
 /// expiry loop) and etcdserver (ensureLeadership, revokeExpiredLeases).
 class PrimaryLessor {
  public:

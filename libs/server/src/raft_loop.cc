@@ -17,7 +17,9 @@ RaftLoop::RaftLoop(raft::RawNode raw, std::unique_ptr<raft::MemoryStorage> stora
     : storage_(std::move(storage)),
       node_(std::move(raw), *this, /*async_storage_writes=*/true, inbox_bytes),
       ports_(std::move(ports)),
-      standstill_(ports_.election_timeout) {}
+      standstill_(ports_.election_timeout),
+      succession_(node_.raw(), ports_.peers, ports_.clock, ports_.logger, ports_.election_timeout),
+      unsent_(ports_.waiters, ports_.heartbeat_interval) {}
 
 void RaftLoop::tick() {
   node_.tick();
@@ -25,6 +27,7 @@ void RaftLoop::tick() {
     const base::Instant now = ports_.clock.now();
     const base::Duration silence = now - std::exchange(last_tick_, now);
     settle_moves(now);
+    propose_unsent();
     if (node_.raw().soft_state().role != raft::Role::kLeader) return;
     const raft::Status status = node_.raw().status();
     if (status.progress.size() > 1) note_late_heartbeats(silence, status.progress.size() - 1);
@@ -59,6 +62,7 @@ bool RaftLoop::step() {
   bool did = ports_.read_indexer.step(answers_);
   did |= node_.step();
   if (node_.stopped()) ports_.read_indexer.fail_all(base::Error(Errc::kStopped), answers_);
+  else if (succession_.step()) did |= node_.step();
   // No other member can become the leader, so waiting for an election timeout would only waste time.
   if (!node_.stopped() && node_.raw().soft_state().role == raft::Role::kFollower && node_.raw().may_campaign_alone()) {
     node_.raw().campaign();
@@ -118,12 +122,20 @@ void RaftLoop::soft_state_changed(const raft::SoftState& state) {
         ports_.logger.info(fmt::format("raft.node: {} changed leader from {} to {} at term {}", id, base::hex(before),
                                        base::hex(state.lead), node_.raw().term()));
     } else {
-      ports_.member.leader_lost_at.store(ports_.clock.now().time_since_epoch().count(), std::memory_order_relaxed);
       ports_.logger.info(fmt::format("raft.node: {} lost leader {} at term {}", base::hex(ports_.member.member_id),
                                      base::hex(before), node_.raw().term()));
     }
     ports_.member.term.store(node_.raw().term(), std::memory_order_release);
-    if (before != raft::kNone) ports_.read_indexer.leader_changed(answers_);
+    if (before != raft::kNone) {
+      lost_leader_ = before;
+      // A proposal that came after the report has not left: it waits in raft's inbox, or comes back from the transport.
+      const bool ended = succession_.under_way();
+      ports_.member.leader_lost_at.store((ended ? leader_ended_at_ : ports_.clock.now()).time_since_epoch().count(), std::memory_order_relaxed);
+      if (ended) ports_.on_lost_leader_ended();
+      else ports_.read_indexer.leader_changed(answers_);
+    }
+    if (state.lead != raft::kNone) ports_.read_indexer.leader_found();
+    propose_unsent();
     if (state.lead != raft::kNone && state.role == raft::Role::kFollower) ports_.on_following();
     settle_moves({});
   }
@@ -180,17 +192,27 @@ void RaftLoop::answer_later(Waiter waiter, base::Result<ResponseMessage> result)
   });
 }
 
-void RaftLoop::forget_leader(std::vector<raft::Message> messages) {
-  node_.run([this, messages = std::move(messages)]() mutable {
-    node_.raw().forget_leader();
-    ports_.peers.send(std::move(messages));
+void RaftLoop::process_ended(raft::NodeId id) {
+  node_.run([this, id, reported = ports_.clock.now()] {
+    // The others may have been quicker with their election.
+    if (id != node_.raw().soft_state().lead) return id == lost_leader_ ? ports_.on_lost_leader_ended() : void();
+    leader_ended_at_ = reported;
+    ports_.member.succession_until = succession_.begin(wal_->recent_sync()).time_since_epoch().count();
   });
 }
 
-void RaftLoop::campaign_without_leader() {
-  node_.run([this] {
-    if (node_.raw().soft_state().lead == raft::kNone) node_.raw().campaign();
+void RaftLoop::proposal_not_sent(raft::Message message) {
+  node_.run([this, message = std::move(message)] {
+    unsent_.keep(message.entries);
+    if (message.to != node_.raw().soft_state().lead) propose_unsent();
   });
+}
+
+void RaftLoop::propose_unsent() {
+  for (raft::Proposal& proposal : unsent_.take(ports_.clock.now())) {
+    const std::uint64_t ticket = proposal.ticket;
+    if (!node_.propose(std::move(proposal))) proposal_refused({.ticket = ticket}, stopping() ? raft::Errc::kStopped : raft::Errc::kInboxFull);
+  }
 }
 
 void RaftLoop::move_leader(raft::NodeId to, base::Instant deadline, Done<void> done) {

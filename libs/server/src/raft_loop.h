@@ -14,7 +14,9 @@
 #include "peers.h"
 #include "read_indexer.h"
 #include "standstill.h"
+#include "succession.h"
 #include "transfer_holds.h"
+#include "unsent_proposals.h"
 #include "wal_loop.h"
 
 namespace etcdpp::server {
@@ -41,6 +43,8 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
     std::function<void()> on_following;
     /// Called when this member is not the leader any more, or never was. The lessor is then demoted.
     std::function<void()> on_not_leading;
+    /// Called when the process of the leader that this member has lost last has ended.
+    std::function<void()> on_lost_leader_ended;
   };
 
   RaftLoop(raft::RawNode raw, std::unique_ptr<raft::MemoryStorage> storage, std::size_t inbox_bytes, Ports ports);
@@ -67,10 +71,10 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
 
   /// Messages to this member were lost. Threads: any.
   void peer_unreachable(raft::NodeId id) { node_.report_unreachable(id); }
-  /// Forgets the leader, so that this member can vote for another one, and then sends these messages. Threads: any.
-  void forget_leader(std::vector<raft::Message> messages);
-  /// Begins an election, unless raft knows a leader by then.
-  void campaign_without_leader();
+  /// The process of another member has ended. If that member leads, this one helps to elect its successor. Threads: any.
+  void process_ended(raft::NodeId id);
+  /// No byte of this MsgProp has left this member. Its entries go to the next leader, or to the same one later. Threads: any.
+  void proposal_not_sent(raft::Message message);
   /// Hands the leadership over to this voter, or, with kNone, to the connected one whose log is the longest. `done` runs in the thread
   /// of the loop when the other leads. The errors are kNotLeader, kBadTransferee, and kTimeoutLeaderTransfer after the deadline. Threads: any.
   void move_leader(raft::NodeId to, base::Instant deadline, Done<void> done);
@@ -98,6 +102,7 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
   void handle_ready(raft::Ready ready) override;
   void proposal_refused(const raft::Proposal& proposal, const base::Error& why) override;
   void message_refused(raft::NodeId from, raft::MessageType type, const base::Error& why) override;
+  bool admits(const raft::Message& message) override { return succession_.admits(message); }
   void append_durable(std::vector<raft::Message> responses) override;
   void conf_change_applied(raft::ConfChange change, std::uint64_t entry_index) override;
   void apply_done(std::vector<raft::Message> responses) override;
@@ -106,6 +111,7 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
  private:
   void route(std::vector<raft::Message> responses);
   void soft_state_changed(const raft::SoftState& state);
+  void propose_unsent();
   /// Counts and logs the heartbeats of a leader that has had no tick for this long, if they are late.
   void note_late_heartbeats(base::Duration silence, std::size_t followers);
   /// Up to where another member has the log of this leader.
@@ -122,6 +128,10 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
   AnswerBatch answers_;
   TransferHolds holds_;
   Standstill standstill_;
+  Succession succession_;
+  UnsentProposals unsent_;
+  raft::NodeId lost_leader_ = raft::kNone;
+  base::Instant leader_ended_at_{};  // when the transport reported the end with which the last succession began
   base::Instant last_tick_ = ports_.clock.now();
   std::uint64_t compacted_to_ = 0;
   struct Move {

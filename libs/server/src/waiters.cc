@@ -27,12 +27,24 @@ std::optional<Waiter> Waiters::take(std::uint64_t id) {
   return waiter;
 }
 
-std::vector<Waiter> Waiters::take_expired(base::Instant now) {
+std::optional<base::Instant> Waiters::set_proposed_at(std::uint64_t id, base::Instant time) {
+  Shard& s = shard(id);
+  std::lock_guard lock(s.mutex);
+  const auto it = s.by_id.find(id);
+  if (it == s.by_id.end()) return std::nullopt;
+  it->second.proposed_at = time;
+  return it->second.deadline;
+}
+
+std::vector<Waiter> Waiters::take_expired(base::Instant now) { return take_until(&Waiter::deadline, now); }
+std::vector<Waiter> Waiters::take_proposed_until(base::Instant time) { return take_until(&Waiter::proposed_at, time); }
+
+std::vector<Waiter> Waiters::take_until(base::Instant Waiter::*field, base::Instant time) {
   std::vector<Waiter> expired;
   for (Shard& s : shards_) {
     std::lock_guard lock(s.mutex);
     for (auto it = s.by_id.begin(); it != s.by_id.end();) {
-      if (it->second.deadline > now) {
+      if (it->second.*field > time) {
         ++it;
         continue;
       }

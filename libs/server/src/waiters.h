@@ -37,6 +37,8 @@ struct Waiter {
   Done<ResponseMessage> done;
   net::Executor* home = nullptr;
   base::Instant deadline{};
+  /// When the proposal was last given to raft. While it waits in UnsentProposals, this is the end of time.
+  base::Instant proposed_at{};
 };
 
 /// Knows who must be answered when the entry with a request id has been applied (hop 13 of a Put).
@@ -51,7 +53,11 @@ class Waiters {
   std::optional<Waiter> take(std::uint64_t id);
   /// Removes and returns the waiters whose deadline has passed.
   std::vector<Waiter> take_expired(base::Instant now);
+  /// Removes and returns the waiters whose proposals were given to raft until this time.
+  std::vector<Waiter> take_proposed_until(base::Instant time);
   std::vector<Waiter> take_all();
+  /// Returns the deadline of the waiter, or nothing if nobody waits.
+  std::optional<base::Instant> set_proposed_at(std::uint64_t id, base::Instant time);
   std::size_t size() const;
 
  private:
@@ -59,6 +65,7 @@ class Waiters {
     mutable std::mutex mutex;
     std::unordered_map<std::uint64_t, Waiter> by_id ETCDPP_GUARDED_BY(mutex);
   };
+  std::vector<Waiter> take_until(base::Instant Waiter::*field, base::Instant time);
   Shard& shard(std::uint64_t id) { return shards_[id % shards_.size()]; }
   const Shard& shard(std::uint64_t id) const { return shards_[id % shards_.size()]; }
 

@@ -75,7 +75,7 @@ void health(const HealthSources& from, net::HttpExchangePtr exchange) {
     answer_health(from, to, failure.empty() ? std::string() : "RANGE ERROR:" + failure);
   };
   if (local) return finish(*exchange, read_failure(from));
-  if (!from.cluster.state().has_leader()) {
+  if (!from.cluster.state().expects_leader(from.basics.clock.now())) {
     from.basics.logger.warn("serving /health false; no leader");
     return answer_health(from, *exchange, "RAFT NO LEADER");
   }

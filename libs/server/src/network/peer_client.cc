@@ -1,5 +1,7 @@
 #include "peer_client.h"
 
+#include <sys/resource.h>
+
 #include <algorithm>
 #include <future>
 #include <utility>
@@ -9,6 +11,16 @@
 #include "../errc.h"
 
 namespace etcdpp::server {
+
+namespace {
+
+std::size_t affordable_connections() {
+  rlimit files{};
+  if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return PeerClient::kMostAtOnce;
+  return std::clamp<rlim_t>(files.rlim_cur / 4, PeerClient::kMostAtOnce, PeerClient::kMostConnections);
+}
+
+}  // namespace
 
 std::string PeerAnswer::header(std::string_view name) const {
   net::HttpRequest lookup;
@@ -22,12 +34,13 @@ class PeerClient::Question final : private net::HttpClientHandler, private net::
   Question(PeerClient& owner, std::vector<std::string> urls, net::OutgoingRequest request, base::Duration patience, Done<PeerAnswer> done)
       : owner_(owner), urls_(std::move(urls)), request_(std::move(request)), patience_(patience), done_(std::move(done)) {}
 
-  static void line_up(std::unique_ptr<Question> question) {
+  static void line_up(std::unique_ptr<Question> question, std::size_t most_sent) {
     Question& self = *question;
     PeerClient& owner = self.owner_;
     if (!owner.client_) return self.done_(base::Error(Errc::kStopped));
     if (self.urls_.empty()) return self.done_(unreachable("the member has no URL"));
     self.line_ = owner.lines_.try_emplace(self.urls_.front() + self.request_.target).first;
+    self.line_->second.most_sent = most_sent;
     QuestionList& waiting = self.line_->second.waiting;
     self.place_ = waiting.insert(waiting.end(), std::move(question));
     owner.thread_.arm(self, owner.thread_.now() + self.patience_);
@@ -84,17 +97,22 @@ class PeerClient::Question final : private net::HttpClientHandler, private net::
   std::unique_ptr<net::HttpClientCall> call_;  // null while the request waits in line
 };
 
-PeerClient::PeerClient(net::IoThread& thread, std::shared_ptr<net::Tls> tls) : thread_(thread), client_(std::in_place, thread, std::move(tls)) {}
+PeerClient::PeerClient(net::IoThread& thread, std::shared_ptr<net::Tls> tls)
+    : thread_(thread), most_connections_(affordable_connections()), client_(std::in_place, thread, std::move(tls)) {
+  // A new connection would cost each request further round trips.
+  client_->keep_idle(most_connections_);
+}
 PeerClient::~PeerClient() = default;
 
-void PeerClient::ask(std::vector<std::string> urls, net::OutgoingRequest request, base::Duration patience, Done<PeerAnswer> done) {
+void PeerClient::ask(std::vector<std::string> urls, net::OutgoingRequest request, base::Duration patience, Done<PeerAnswer> done, base::Duration round_trip) {
+  const std::size_t most_sent = std::min(kMostAtOnce * static_cast<std::size_t>(1 + round_trip / kNearby), most_connections_);
   auto question = std::make_unique<Question>(*this, std::move(urls), std::move(request), patience, std::move(done));
-  thread_.post([question = std::move(question)]() mutable { Question::line_up(std::move(question)); });
+  thread_.post([question = std::move(question), most_sent]() mutable { Question::line_up(std::move(question), most_sent); });
 }
 
 void PeerClient::advance(Lines::iterator line) {
-  auto& [sent, waiting] = line->second;
-  if (!waiting.empty() && sent.size() < kMostAtOnce) {
+  auto& [sent, waiting, most_sent] = line->second;
+  while (!waiting.empty() && sent.size() < most_sent) {
     sent.splice(sent.end(), waiting, waiting.begin());
     sent.back()->send();
   }
@@ -106,8 +124,8 @@ void PeerClient::stop() {
   thread_.post([&] {
     while (!lines_.empty()) {
       // The waiting requests end first. Otherwise they would be sent.
-      auto& [sent, waiting] = lines_.begin()->second;
-      (waiting.empty() ? sent : waiting).front()->end(base::Error(Errc::kStopped));
+      Line& line = lines_.begin()->second;
+      (line.waiting.empty() ? line.sent : line.waiting).front()->end(base::Error(Errc::kStopped));
     }
     client_.reset();
     stopped.set_value();

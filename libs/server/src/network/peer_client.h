@@ -29,12 +29,16 @@ struct PeerAnswer {
 /// Asks other members something over their peer ports. Messages of raft go another way (transport::Transport).
 ///
 /// Threads: ask() from any thread. `done` runs in the I/O thread. Ownership: the thread must outlive the client.
-/// Limits: an answer has at most kMostBytes. Each request needs a connection, so at most kMostAtOnce of them are on their way to one
-/// path of one member. The others wait in line. Each waiter is an open RPC of a client, or a periodic check.
+/// Limits: an answer has at most kMostBytes. Each request needs a connection, so only some of them are on their way to one path of
+/// one member: kMostAtOnce for each kNearby of the round trip time, so that a distant member gets as many requests in a second as one
+/// nearby. They never take more than kMostConnections, or a quarter of the files that the process may open. The others wait in
+/// line. Each waiter is an open RPC of a client, or a periodic check.
 class PeerClient {
  public:
   static constexpr std::size_t kMostBytes = 64u << 20;
   static constexpr std::size_t kMostAtOnce = 128;
+  static constexpr base::Duration kNearby = std::chrono::milliseconds(16);
+  static constexpr std::size_t kMostConnections = 4096;
 
   /// Without `tls`, https and unixs URLs cannot be reached.
   PeerClient(net::IoThread& thread, std::shared_ptr<net::Tls> tls);
@@ -43,7 +47,8 @@ class PeerClient {
 
   /// Sends the request to the first of these URLs. If nobody answers there, the next one is asked, and so on. `done` gets the first
   /// answer, or the last error, after `patience` for each URL at the latest. A request also fails if it waits that long in line.
-  void ask(std::vector<std::string> urls, net::OutgoingRequest request, base::Duration patience, Done<PeerAnswer> done);
+  /// `round_trip` is the measured time to that member, or zero.
+  void ask(std::vector<std::string> urls, net::OutgoingRequest request, base::Duration patience, Done<PeerAnswer> done, base::Duration round_trip = {});
   /// Ends all requests with an error. Call it while the thread still runs, but not in it.
   void stop();
 
@@ -54,13 +59,15 @@ class PeerClient {
   struct Line {
     QuestionList sent;
     QuestionList waiting;
+    std::size_t most_sent = kMostAtOnce;
   };
   using Lines = std::map<std::string, Line>;
 
-  /// Sends the first waiting request if there is room for it, and erases an empty line.
+  /// Sends the waiting requests for which there is room, and erases an empty line.
   void advance(Lines::iterator line);
 
   net::IoThread& thread_;
+  const std::size_t most_connections_;
   // Only the thread uses these.
   std::optional<net::HttpClient> client_;
   Lines lines_;

@@ -16,6 +16,7 @@
 #include "../http/endpoints.h"
 #include "../http/health.h"
 #include "../member.h"
+#include "lease_batches.h"
 #include "state_watch.h"
 
 namespace etcdpp::server {
@@ -185,6 +186,7 @@ void add_peer_endpoints(net::HttpServer& server, Member& member, const KeyHasher
   server.handle("/members/hashkv", bind(&PeerEndpoints::hash_kv));
   server.handle("/leases", bind(&PeerEndpoints::renew_lease));
   server.handle("/leases/internal", bind(&PeerEndpoints::time_to_live));
+  add_lease_batch_endpoint(server, member);
   server.handle("/downgrade/enabled", bind(&PeerEndpoints::downgrade_enabled));
   server.handle("/etcdpp/state-sums", bind(&PeerEndpoints::state_sums));
   server.handle("/version", [endpoints](net::HttpExchangePtr exchange) { answer_version(endpoints->cluster(), std::move(exchange)); });

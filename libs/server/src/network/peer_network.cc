@@ -89,7 +89,7 @@ void PeerNetwork::start(Member& member, const KeyHasher& hasher, Events events) 
                                                    .tls = tls_},
                      io_[0], static_cast<transport::LocalMember&>(*this));
   transfers_.emplace(member.basics(), member.storage(), *transport_);
-  succession_.emplace(member, io_[0], events_.run);
+  alarm_.emplace(io_[0], events_.run);
   state_watch_.emplace(member, *this, io_[0], events_.on_diverged);
   corruption_checks_.emplace(member, *this, io_[0], hasher);
   transport_->serve(http_);
@@ -141,6 +141,10 @@ void PeerNetwork::membership_changed(const Membership& membership) {
 }
 
 std::optional<base::Instant> PeerNetwork::active_since(raft::NodeId id) const { return transport_ ? transport_->active_since(id) : std::nullopt; }
+base::Duration PeerNetwork::round_trip(raft::NodeId id) const { return transport_ ? transport_->round_trip(id) : base::Duration{}; }
+void PeerNetwork::wake_at(base::Instant when) {
+  if (alarm_) alarm_->set(when);
+}
 std::vector<transport::PeerNumbers> PeerNetwork::numbers() const { return transport_ ? transport_->numbers() : std::vector<transport::PeerNumbers>(); }
 
 void PeerNetwork::ask(raft::NodeId id, net::OutgoingRequest request, base::Duration patience, Done<PeerAnswer> done) {
@@ -150,7 +154,7 @@ void PeerNetwork::ask(raft::NodeId id, net::OutgoingRequest request, base::Durat
     if (const auto known = urls_.find(id); known != urls_.end()) urls = known->second;
   }
   request.headers.emplace_back("X-Etcd-Cluster-ID", base::hex(member_->state().cluster_id));
-  client_.ask(std::move(urls), std::move(request), patience, std::move(done));
+  client_.ask(std::move(urls), std::move(request), patience, std::move(done), round_trip(id));
 }
 
 void PeerNetwork::ask_all(const std::vector<raft::NodeId>& ids, const net::OutgoingRequest& request, base::Duration patience, std::move_only_function<void(PeerAnswers)> then) {
@@ -195,22 +199,18 @@ void PeerNetwork::send_snapshot(raft::Message message) {
   });
 }
 
+void PeerNetwork::ask_about_leases(raft::NodeId leader, std::string path, const google::protobuf::MessageLite& message, Done<PeerAnswer> done) {
+  ask(leader, post(std::move(path), message), kLeasePatience + config_.election_timeout, std::move(done));
+}
+
 void PeerNetwork::renew_lease(raft::NodeId leader, lease::LeaseId id, Done<std::int64_t> done) {
-  etcdserverpb::LeaseKeepAliveRequest request;
-  request.set_id(id);
-  ask(leader, post("/leases", request), kLeasePatience + config_.election_timeout, [done = std::move(done)](base::Result<PeerAnswer> answer) mutable {
-    if (!answer) return done(answer.error());
-    if (answer->status == 404) return done(0);
-    etcdserverpb::LeaseKeepAliveResponse response;
-    if (answer->status != 200 || !response.ParseFromString(answer->body)) return done(base::Error(lease::Errc::kNotPrimary));
-    done(response.ttl());
-  });
+  io_[0].post([this, leader, id, done = std::move(done)]() mutable { renewals_.renew(leader, id, std::move(done)); });
 }
 
 void PeerNetwork::time_to_live(raft::NodeId leader, const etcdserverpb::LeaseTimeToLiveRequest& request, Done<etcdserverpb::LeaseTimeToLiveResponse> done) {
   leasepb::LeaseInternalRequest question;
   *question.mutable_leasetimetoliverequest() = request;
-  ask(leader, post("/leases/internal", question), kLeasePatience + config_.election_timeout, [id = request.id(), done = std::move(done)](base::Result<PeerAnswer> answer) mutable {
+  ask_about_leases(leader, "/leases/internal", question, [id = request.id(), done = std::move(done)](base::Result<PeerAnswer> answer) mutable {
     if (!answer) return done(answer.error());
     etcdserverpb::LeaseTimeToLiveResponse none;
     none.set_id(id);
@@ -241,6 +241,8 @@ base::Result<> PeerNetwork::receive(raft::Message message) {
 
 bool PeerNetwork::is_removed(raft::NodeId id) const { return member_->facts()->membership.removed(id); }
 void PeerNetwork::peer_unreachable(raft::NodeId id) { member_->raft_loop().peer_unreachable(id); }
+void PeerNetwork::process_ended(raft::NodeId id) { member_->raft_loop().process_ended(id); }
+void PeerNetwork::proposal_not_sent(const raft::Message& message) { member_->raft_loop().proposal_not_sent(message); }
 void PeerNetwork::removed_from_cluster() {
   if (events_.on_removed) events_.on_removed();
 }

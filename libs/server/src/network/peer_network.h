@@ -20,11 +20,12 @@
 
 #include "../peers.h"
 #include "../key_hasher.h"
+#include "core_alarm.h"
 #include "corruption_checks.h"
+#include "lease_batches.h"
 #include "peer_client.h"
 #include "snapshot_transfers.h"
 #include "state_watch.h"
-#include "succession.h"
 
 namespace etcdpp::server {
 
@@ -76,6 +77,8 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   void add_members(const std::vector<wal::MemberRecord>& members);
   /// Asks a member something over its peer port. `done` runs in the thread of this network.
   void ask(raft::NodeId id, net::OutgoingRequest request, base::Duration patience, Done<PeerAnswer> done);
+  /// The same for a message about leases, which is posted to this path.
+  void ask_about_leases(raft::NodeId leader, std::string path, const google::protobuf::MessageLite& message, Done<PeerAnswer> done);
   /// Sends the same request to all other members. `then` gets the answers that came in time, in the thread of this network,
   /// or at once if there is nobody to ask.
   void ask_others(const net::OutgoingRequest& request, base::Duration patience, std::move_only_function<void(PeerAnswers)> then);
@@ -88,13 +91,16 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   void time_to_live(raft::NodeId leader, const etcdserverpb::LeaseTimeToLiveRequest& request, Done<etcdserverpb::LeaseTimeToLiveResponse> done) override;
   void versions(std::vector<raft::NodeId> members, Done<MemberVersions> done) override;
   std::optional<base::Instant> active_since(raft::NodeId id) const override;
+  base::Duration round_trip(raft::NodeId id) const override;
+  void wake_at(base::Instant when) override;
 
  private:
   base::Result<> receive(raft::Message message) override;
   void end_of_batch() override { events_.run(); }
   bool is_removed(raft::NodeId id) const override;
   void peer_unreachable(raft::NodeId id) override;
-  void process_ended(raft::NodeId id) override { succession_->process_ended(id); }
+  void process_ended(raft::NodeId id) override;
+  void proposal_not_sent(const raft::Message& message) override;
   void removed_from_cluster() override;
   void snapshot_sent(raft::NodeId to, raft::Index index, bool taken) override;
   base::Result<std::unique_ptr<transport::IncomingSnapshot>> begin_snapshot(raft::Message message, transport::DatabaseForm form) override;
@@ -109,13 +115,14 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   net::HttpServer http_;
   net::IoThreads io_;
   PeerClient client_;
+  LeaseBatches renewals_{*this, io_[0]};
   std::vector<std::unique_ptr<net::Listener>> listeners_;
   // These do not change between start() and stop().
   Member* member_ = nullptr;
   Events events_;
   std::optional<transport::Transport> transport_;
   std::optional<SnapshotTransfers> transfers_;
-  std::optional<Succession> succession_;
+  std::optional<CoreAlarm> alarm_;
   std::optional<StateWatch> state_watch_;
   std::optional<CorruptionChecks> corruption_checks_;
   bool running_ = false;

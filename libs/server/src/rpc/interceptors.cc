@@ -33,7 +33,7 @@ void add_interceptors(net::GrpcServer& server, const MemberState& member, Client
     return {};
   });
   server.add_interceptor([&member](net::GrpcCall& call) -> net::Status {
-    if (!member.has_leader() && call.metadata("hasleader") == "true") return status_of(base::Error(Errc::kNoLeader));
+    if (!member.expects_leader(call.executor().now()) && call.metadata("hasleader") == "true") return status_of(base::Error(Errc::kNoLeader));
     return {};
   });
 }

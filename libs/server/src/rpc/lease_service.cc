@@ -1,7 +1,10 @@
 #include "lease_service.h"
 
 #include <deque>
+#include <list>
 #include <memory>
+#include <optional>
+#include <utility>
 
 #include <etcdpp/lease/errc.h>
 #include <etcdpp/lease/lessor.h>
@@ -14,16 +17,22 @@
 namespace etcdpp::server {
 
 namespace {
-/// The number of renewals of a stream that may wait. Above it, the window of the stream closes.
+/// The number of renewals of a stream that may wait for their turn. Above it, the window of the stream closes.
 constexpr std::size_t kMaxWaitingRenewals = 60;
+/// The number of renewals of a stream that may be on their way to the leader together.
+constexpr std::size_t kMaxBegunRenewals = 2048;
+/// About how much memory a renewal needs on this way.
+constexpr std::size_t kBegunRenewalBytes = 1024;
 }  // namespace
 
-/// A LeaseKeepAlive call. Each message gets one answer, in the same order, so the next message is handled when the last
-/// one has been answered.
+/// A LeaseKeepAlive call. Each message gets one answer, in the same order. A leader handles the next message when the last one has
+/// been answered. A follower would then renew only one lease in each round trip, so it begins several, as far as the budget of the
+/// service allows.
 class KeepAliveStream final : public net::GrpcStream {
  public:
   KeepAliveStream(LeaseService& service, net::GrpcCall& call) : service_(service), shared_(std::make_shared<Shared>()) {
     shared_->call = &call;
+    shared_->budget = service.further_renewals_;
   }
   ~KeepAliveStream() override { shared_->call = nullptr; }
 
@@ -32,51 +41,75 @@ class KeepAliveStream final : public net::GrpcStream {
     etcdserverpb::LeaseKeepAliveRequest request;
     if (!parse_request(request, message, call)) return;
     shared_->waiting.push_back(request.id());
-    if (shared_->waiting.size() >= kMaxWaitingRenewals) call.pause_receiving(true);
-    if (shared_->waiting.size() == 1) renew_first(service_, shared_);
+    begin_waiting(service_, shared_);
+    if (shared_->waiting.size() >= kMaxWaitingRenewals && !std::exchange(shared_->paused, true)) call.pause_receiving(true);
   }
   void on_half_close() override {
     shared_->half_closed = true;
-    if (shared_->waiting.empty()) shared_->call->finish(net::StatusCode::kOk);
+    if (shared_->begun.empty()) shared_->call->finish(net::StatusCode::kOk);
   }
 
  private:
+  struct Begun {
+    lease::LeaseId id;
+    std::int64_t revision;  // as in etcd, the header has the revision before the renewal
+    ByteBudget::Share memory;
+    std::optional<base::Result<std::int64_t>> ttl{};
+  };
   struct Shared {
-    net::GrpcCall* call = nullptr;  // null when the stream has ended
-    std::deque<lease::LeaseId> waiting;
+    net::GrpcCall* call = nullptr;       // null when the stream has ended
+    std::shared_ptr<ByteBudget> budget;  // renewals on their way may outlive the service
+    std::list<Begun> begun;
+    std::deque<lease::LeaseId> waiting;  // empty if `begun` is
+    bool paused = false;
     bool half_closed = false;
   };
 
-  static void renew_first(LeaseService& service, const std::shared_ptr<Shared>& shared) {
-    // As in etcd, the header has the revision before the renewal.
-    etcdserverpb::LeaseKeepAliveResponse response;
-    *response.mutable_header() = service.header(service.storage_.views().revision());
-    const lease::LeaseId id = shared->waiting.front();
-    response.set_id(id);
+  static void begin_waiting(LeaseService& service, const std::shared_ptr<Shared>& shared) {
+    for (; !shared->waiting.empty(); shared->waiting.pop_front()) {
+      ByteBudget::Share memory;
+      if (!shared->begun.empty()) {
+        if (service.cluster_.state().is_leader() || shared->begun.size() == kMaxBegunRenewals) return;
+        memory = shared->budget->take(kBegunRenewalBytes);
+        if (!memory) return;
+      }
+      shared->begun.push_back({shared->waiting.front(), service.storage_.views().revision(), std::move(memory)});
+      renew(service, shared, shared->begun.back());
+    }
+  }
+
+  static void renew(LeaseService& service, const std::shared_ptr<Shared>& shared, Begun& renewal) {
     net::Executor& home = shared->call->executor();
-    auto answer = [&service, shared, response = std::move(response), &home](base::Result<std::int64_t> ttl) mutable {
-      service.lessors_.tasks().answers().add(
-          &home, [&service, shared = std::move(shared), response = std::move(response), ttl = std::move(ttl)]() mutable {
-            answered(service, shared, response, ttl);
-          });
+    auto answer = [&service, shared, &renewal, &home](base::Result<std::int64_t> ttl) mutable {
+      service.lessors_.tasks().answers().add(&home, [&service, shared = std::move(shared), &renewal, ttl = std::move(ttl)]() mutable {
+        renewal.ttl = std::move(ttl);
+        send_answers(service, shared);
+      });
     };
     const base::Instant arrived = service.basics_.clock.now();
-    service.lessors_.post([&service, id, arrived, answer = std::move(answer)]() mutable {
+    service.lessors_.post([&service, id = renewal.id, arrived, answer = std::move(answer)]() mutable {
       service.lessors_.primary().renew(id, arrived, std::move(answer));
     });
   }
 
-  static void answered(LeaseService& service, const std::shared_ptr<Shared>& shared, etcdserverpb::LeaseKeepAliveResponse& response,
-                       const base::Result<std::int64_t>& ttl) {
+  static void send_answers(LeaseService& service, const std::shared_ptr<Shared>& shared) {
     if (!shared->call || shared->call->done()) return;
     net::GrpcCall& call = *shared->call;
-    shared->waiting.pop_front();
-    if (!ttl) return LeaseService::refuse(call, ttl.error());
-    response.set_ttl(*ttl);
-    call.send_message(response.SerializeAsString());
-    if (shared->waiting.size() == kMaxWaitingRenewals / 2) call.pause_receiving(false);
-    if (!shared->waiting.empty()) renew_first(service, shared);
-    else if (shared->half_closed) call.finish(net::StatusCode::kOk);
+    for (; !shared->begun.empty() && shared->begun.front().ttl; shared->begun.pop_front()) {
+      const Begun& renewal = shared->begun.front();
+      const base::Result<std::int64_t>& ttl = *renewal.ttl;
+      if (!ttl) return LeaseService::refuse(call, ttl.error());
+      etcdserverpb::LeaseKeepAliveResponse response;
+      *response.mutable_header() = service.header(renewal.revision);
+      response.set_id(renewal.id);
+      response.set_ttl(*ttl);
+      call.send_message(response.SerializeAsString());
+      if (!shared->call) return;
+    }
+    begin_waiting(service, shared);
+    if (shared->begun.empty() && shared->half_closed) return call.finish(net::StatusCode::kOk);
+    // This comes last, because it may deliver further messages at once.
+    if (shared->waiting.size() <= kMaxWaitingRenewals / 2 && std::exchange(shared->paused, false)) call.pause_receiving(false);
   }
 
   LeaseService& service_;

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <memory>
+
+#include "../byte_budget.h"
 #include "lease_lists.h"
 #include "service.h"
 
@@ -35,6 +38,8 @@ class LeaseService : public Service {
   const Storage storage_;
   const Lessors lessors_;
   LeaseLists lists_;
+  /// For the renewals that streams begin while their first one is not answered yet.
+  const std::shared_ptr<ByteBudget> further_renewals_ = std::make_shared<ByteBudget>(16u << 20);
 };
 
 }  // namespace etcdpp::server

@@ -36,6 +36,8 @@ class NodeOwner {
   virtual void proposal_refused(const Proposal& proposal, const base::Error& why) = 0;
   /// A message of a peer was refused. After kLostEntries the node must stop; other reasons only need a debug line in the log.
   virtual void message_refused(NodeId from, MessageType type, const base::Error& why) = 0;
+  /// Called with each message of a peer, just before raft sees it. If the result is false, the message is lost, as in a network.
+  virtual bool admits(const Message& /*message*/) { return true; }
 };
 
 /// The loop around a RawNode. It has a bounded inbox, and a step() that handles everything in it. The kinds of input

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include <etcdpp/base/result.h>
@@ -65,6 +66,8 @@ class RawNode {
   /// already leads, or has committed conf changes that are not applied, so it can be called at any time. If the node is
   /// the only voter, call it as soon as may_campaign_alone() returns true, instead of waiting for the election timeout.
   void campaign();
+  /// The same, but always with a pre-vote, so that it disturbs no leader whom a majority still hears.
+  void campaign_with_pre_vote();
   /// Whether this node is the only voter, does not lead, and has applied everything that is committed. Then campaign()
   /// makes it leader without waiting for another node.
   bool may_campaign_alone() const;
@@ -112,6 +115,8 @@ class RawNode {
   Term term() const;
   Index committed() const;
   Index applied() const;
+  /// The term and the index of the last entry of the log. Of two logs, the one with the greater pair is more up to date.
+  std::pair<Term, Index> last_entry() const;
   /// The index of a snapshot that was accepted, and is not on disk yet; 0 if there is none.
   Index pending_snapshot() const;
 
