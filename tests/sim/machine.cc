@@ -167,6 +167,7 @@ void Machine::end(End how) {
   snapshots_.disconnect();
   executor_.drop();
   member_.reset();
+  process_ends_.own_process_ended(tuning_.ends_are_seen && !disk_.is_off());
 }
 
 void Machine::lose_power_at_call(std::uint64_t n, base::Duration time) {
@@ -214,6 +215,7 @@ bool Machine::check_alive() {
 
 void Machine::receive(raft::Message message) {
   if (!member_) return;
+  process_ends_.heard(message);
   member_->receive(std::move(message));
   rouse();
 }
@@ -223,7 +225,19 @@ void Machine::send(std::vector<raft::Message> messages) {
   const auto snapshots = std::ranges::stable_partition(messages, [](const raft::Message& message) { return message.type != raft::MessageType::kSnap; });
   for (raft::Message& message : snapshots) snapshots_.send(std::move(message));
   messages.erase(snapshots.begin(), snapshots.end());
+  process_ends_.post_proposals(messages);
   world_.network.send(number_, std::move(messages));
+}
+
+base::Duration Machine::round_trip(raft::NodeId id) const {
+  const auto other = world_.network.machine_of(id);
+  return other ? world_.network.round_trip(number_, *other) : base::Duration{};
+}
+
+void Machine::wake_at(base::Instant when) {
+  // A timer is a little late, by more than the drift of the clock.
+  const base::Duration pause = std::max(when - clock_.now(), base::Duration{});
+  world_.agenda.after(pause + pause / 100 + base::Duration(random_.below(4'000'000)), [this] { rouse(); });
 }
 
 template <typename Answer>

@@ -19,6 +19,7 @@
 #include "durable_log.h"
 #include "executor.h"
 #include "machine_clock.h"
+#include "process_ends.h"
 #include "snapshot_port.h"
 #include "tuning.h"
 #include "watchers.h"
@@ -77,6 +78,7 @@ class Machine final : private server::Peers {
   const std::string& name() const { return name_; }
   raft::NodeId id() const { return id_; }
   bool running() const { return member_ != nullptr; }
+  bool refuses_connections() const { return !running() && !disk_.is_off(); }
   /// Whether the member is published, so that it accepts clients.
   bool serving() const { return member_ && member_->state().published; }
   server::Member& member() { return *member_; }
@@ -90,6 +92,7 @@ class Machine final : private server::Peers {
   Clients& clients() { return clients_; }
   Watchers& watchers() { return watchers_; }
   SnapshotPort& snapshots() { return snapshots_; }
+  ProcessEnds& process_ends() { return process_ends_; }
   /// Reads the log on the disk of this machine.
   base::Result<PresentLog> read_log();
   std::uint64_t disk_calls() const { return disk_.calls(); }
@@ -105,6 +108,8 @@ class Machine final : private server::Peers {
   void time_to_live(raft::NodeId leader, const etcdserverpb::LeaseTimeToLiveRequest& request,
                     server::Done<etcdserverpb::LeaseTimeToLiveResponse> done) override;
   void versions(std::vector<raft::NodeId> members, server::Done<server::MemberVersions> done) override;
+  base::Duration round_trip(raft::NodeId id) const override;
+  void wake_at(base::Instant when) override;
   /// Sends a question to the process of another member, and its answer back.
   template <typename Answer>
   void ask(raft::NodeId other, std::move_only_function<void(server::Member&, server::Done<Answer>)> question, server::Done<Answer> done);
@@ -135,6 +140,7 @@ class Machine final : private server::Peers {
   Clients clients_;
   Watchers watchers_;
   SnapshotPort snapshots_;
+  ProcessEnds process_ends_{world_, number_};
   std::unique_ptr<server::Member> member_;
 
   std::uint64_t life_ = 0;

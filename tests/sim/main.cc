@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "cluster.h"
+#include "failover.h"
 #include "simulation.h"
 #include "support/campaign.h"
 
@@ -21,6 +22,7 @@ constexpr std::string_view kUsage =
     "usage: etcdpp_sim [--cluster] [--seeds N] [--from S] [--stride K] [--verify-every K] [--bug NAME] [--shrink]\n"
     "       etcdpp_sim [--cluster] --seed S [--bug NAME]    one run, its trace printed\n"
     "       etcdpp_sim --installations N [--from S]    the power fails at each disk call of a snapshot's installation, in N seeds for each form of the snapshot\n"
+    "       etcdpp_sim --failover [--seeds N] [--from S]    compares the fast failover with the ordinary election, at round trips from 1 to 400 ms\n"
     "  --cluster         runs with clusters of up to seven members, and not with one member\n"
     "  --seeds N         runs N seeds (200), S, S + K, S + 2K... (1, 1)\n"
     "  --verify-every K  runs every K-th seed twice: both traces must be the same (10; 0: none)\n"
@@ -30,6 +32,7 @@ constexpr std::string_view kUsage =
 
 struct Arguments {
   bool cluster = false;
+  bool failover = false;
   std::uint64_t seeds = 200;
   std::uint64_t from = 1;
   std::uint64_t installations = 0;
@@ -60,6 +63,10 @@ Arguments parse(int argc, char** argv) {
     const std::string_view name = argv[i];
     if (name == "--cluster" || name == "--shrink") {
       (name == "--cluster" ? arguments.cluster : arguments.shrink) = true;
+      continue;
+    }
+    if (name == "--failover") {
+      arguments.failover = true;
       continue;
     }
     if (++i == argc) refuse(std::string(name) + " needs a value, or is no flag");
@@ -158,6 +165,7 @@ int lose_power_in_installations(const Arguments& arguments, const std::string& d
 int main(int argc, char** argv) {
   const Arguments arguments = parse(argc, argv);
   const std::string home = test::campaign_home("sim");
+  if (arguments.failover) return sim::compare_failovers(arguments.from, arguments.seeds, home) ? 0 : 1;
   if (arguments.installations != 0) return lose_power_in_installations(arguments, home);
   const auto began = std::chrono::steady_clock::now();
   const bool wants_bug = !arguments.bug_name.empty();

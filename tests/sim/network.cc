@@ -62,8 +62,8 @@ void Network::post(std::size_t from, std::size_t to, raft::Message message) {
 
 void Network::travel(std::size_t from, std::size_t to, Agenda::Event arrive) {
   const auto longest = static_cast<std::uint64_t>(weather_.latency.count()) << random_.below(weather_.doublings + 1);
-  base::Instant arrival = agenda_.now() + base::Duration(longest / 2 + random_.below(longest / 2 + 1));
   Link& link = links_[from][to];
+  base::Instant arrival = agenda_.now() + link.distance + base::Duration(longest / 2 + random_.below(longest / 2 + 1));
   if (weather_.ordered) arrival = std::max(arrival, link.last);
   link.last = std::max(link.last, arrival);
   most_under_way_ = std::max(most_under_way_, ++link.under_way);

@@ -54,6 +54,10 @@ class Network {
   void carry(std::size_t from, std::size_t to, Agenda::Event arrive);
 
   void set_weather(const Weather& weather) { weather_ = weather; }
+  /// Each message between these machines takes this time, in addition to what the weather decides.
+  void set_distance(std::size_t a, std::size_t b, base::Duration one_way) { links_[a][b].distance = links_[b][a].distance = one_way; }
+  /// What a transport would measure: about the shortest of a few round trips.
+  base::Duration round_trip(std::size_t a, std::size_t b) const { return 2 * links_[a][b].distance + weather_.latency; }
   /// Several cuts may overlap. Messages that are on their way over them are lost.
   void cut(const Cut& cut) { cuts_.push_back(cut); }
   void mend(const Cut& cut);
@@ -75,6 +79,7 @@ class Network {
   std::vector<Cut> cuts_;
   std::map<raft::NodeId, std::size_t> machines_;
   struct Link {
+    base::Duration distance{};
     base::Instant last{};
     std::size_t under_way = 0;
   };

@@ -81,6 +81,7 @@ struct ClusterTuning {
   Weather weather;
   std::uint64_t most_drift_ppm;
   std::uint64_t memory_snapshot_entries = 100;  ///< Fewer of them make snapshots between members frequent.
+  bool ends_are_seen = true;  ///< Otherwise a process ends in silence, as if its machine had failed.
 };
 
 }  // namespace etcdpp::sim

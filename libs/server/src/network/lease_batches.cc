@@ -9,7 +9,7 @@
 
 #include <etcdserverpb/rpc.pb.h>
 
-#include "../http/endpoints.h"
+#include "../http/health.h"
 #include "../member.h"
 #include "peer_network.h"
 

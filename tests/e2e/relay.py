@@ -1,0 +1,91 @@
+"""Members that reach each other through TCP proxies on loopback, which can be slow and can restart."""
+
+import asyncio
+import threading
+
+from member import free_port
+from members import Members
+
+LOOP = asyncio.new_event_loop()
+threading.Thread(target=LOOP.run_forever, daemon=True).start()
+
+
+def in_loop(coroutine):
+    return asyncio.run_coroutine_threadsafe(coroutine, LOOP).result()
+
+
+class Relay:
+    """Passes the connections at one port on to another. All bytes are `delay` seconds late, in both directions."""
+
+    def __init__(self, port, target, delay):
+        self.port, self.target, self.delay = port, target, delay
+        self.writers = set()
+        self.streams = set()  # the writers of connections that carry a stream of raft
+        self.most_connections = 0
+        self.unknown_path = None  # requests for this one get status 404
+        self.listen()
+
+    def listen(self):
+        self.server = in_loop(asyncio.start_server(self.serve, "127.0.0.1", self.port, backlog=1024))
+
+    def close(self, keep_streams=False):
+        """Closes the port and the connections."""
+
+        async def close():
+            self.server.close()
+            for writer in self.writers - self.streams if keep_streams else self.writers:
+                writer.close()
+
+        in_loop(close())
+
+    async def serve(self, reader, writer):
+        try:
+            far_reader, far_writer = await asyncio.open_connection("127.0.0.1", self.target)
+        except OSError:
+            writer.close()
+            return
+        self.writers |= {writer, far_writer}
+        self.most_connections = max(self.most_connections, len(self.writers) // 2)
+        await asyncio.gather(self.pump(reader, far_writer, writer), self.pump(far_reader, writer, far_writer))
+        self.writers -= {writer, far_writer}
+
+    async def pump(self, reader, writer, back):
+        queue = asyncio.Queue()
+
+        async def take():
+            try:
+                while data := await reader.read(1 << 16):
+                    if data.startswith(b"GET /raft/stream/"):
+                        self.streams |= {writer, back}
+                    if self.unknown_path:
+                        data = data.replace(self.unknown_path, b"/unknown", 1)
+                    queue.put_nowait((LOOP.time() + self.delay, data))
+            except OSError:
+                pass
+            queue.put_nowait(None)
+
+        taking = asyncio.create_task(take())
+        while piece := await queue.get():
+            await asyncio.sleep(piece[0] - LOOP.time())
+            if not writer.is_closing():
+                writer.write(piece[1])
+        writer.close()
+        await taking
+
+
+class RelayedMembers(Members):
+    """Each member has a Relay before its peer port, in `relays`."""
+
+    def __init__(self, ctl, server, flags=(), delay=0):
+        self.relays, self.delay = {}, delay
+        super().__init__(ctl, server, flags=flags)
+
+    def start(self, name, flags, peer_port):
+        behind = free_port()
+        self.relays[name] = Relay(peer_port, behind, self.delay)
+        return super().start(name, flags | {"--listen-peer-urls": f"http://127.0.0.1:{behind}"}, peer_port)
+
+    def __exit__(self, *exception):
+        super().__exit__(*exception)
+        for relay in self.relays.values():
+            relay.close()
