@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 
@@ -162,9 +163,10 @@ base::Result<std::uint64_t> Environment::free_bytes() const {
   int rc = mdb_cursor_open(reader->transaction, kFreeList, &cursor);
   std::uint64_t pages = 0;
   if (rc == 0) {
-    // Each row of the free list contains a count, and then that many page numbers.
+    // Each row of the free list begins with the number of its pages.
     MDB_val key, list;
-    while ((rc = mdb_cursor_get(cursor, &key, &list, MDB_NEXT)) == 0) pages += list.mv_size / sizeof(std::uint64_t) - 1;
+    while ((rc = mdb_cursor_get(cursor, &key, &list, MDB_NEXT)) == 0)
+      if (list.mv_size >= 8) pages += std::min<std::uint64_t>(base::get_le64(static_cast<const char*>(list.mv_data)), list.mv_size / 8 - 1);
     mdb_cursor_close(cursor);
   }
   release(reader);

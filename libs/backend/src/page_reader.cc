@@ -188,6 +188,8 @@ base::Result<base::Bytes> PageReader::read_overflow(std::uint64_t number, std::u
   ETCDPP_ASSIGN(std::size_t got, file_->read_at(number * page_size_, head, sizeof head));
   if (got != sizeof head) return damaged(number, "is beyond the end of the file, which has been truncated");
   if (const char* wrong = check_overflow_head(head, number, page_count)) return damaged(number, wrong);
+  page_count = owned_pages(head);
+  if (page_count > meta_.last_page - number + 1) return damaged(number, "claims pages that are not its own");
   // The file only claims this size. Memory is allocated only if the file is really that long.
   ETCDPP_ASSIGN(const std::uint64_t file_size, file_->size());
   if (number * page_size_ + kPageHead + size > file_size)

@@ -33,17 +33,24 @@ std::size_t PageView::lower_bound(base::BytesView wanted) const {
   return branch ? low - 1 : low;
 }
 
-const char* check_overflow_head(const char* head, std::uint64_t number, std::uint64_t pages) {
-  std::uint16_t flags;
+std::uint64_t owned_pages(const char* head) {
   std::uint32_t count;
-  std::memcpy(&flags, head + 10, sizeof flags);
   std::memcpy(&count, head + 12, sizeof count);
-  const bool right = base::get_le64(head) == number && flags == kOverflowPage && count == pages;
+  return count;
+}
+
+const char* check_overflow_head(const char* head, std::uint64_t number, std::uint64_t needed) {
+  std::uint16_t flags;
+  std::memcpy(&flags, head + 10, sizeof flags);
+  const bool right = base::get_le64(head) == number && flags == kOverflowPage && owned_pages(head) >= needed;
   return right ? nullptr : "is not the overflow page that a row points to";
 }
 
 const char* check_free_list(base::BytesView list, const std::function<bool(std::uint64_t page)>& may_be_free) {
-  if (list.size() < 8 || list.size() % 8 != 0 || base::get_le64(list.data()) != list.size() / 8 - 1) return "has a free list of the wrong length";
+  if (list.size() < 8 || list.size() % 8 != 0) return "has a free list of the wrong length";
+  const std::uint64_t count = base::get_le64(list.data());
+  if (count == 0) return nullptr;
+  if (count != list.size() / 8 - 1) return "has a free list of the wrong length";
   std::uint64_t before = kNoPage;
   for (std::size_t at = 8; at < list.size(); at += 8) {
     const std::uint64_t page = base::get_le64(list.data() + at);

@@ -110,11 +110,16 @@ inline std::uint64_t tree_root(const char* record) { return base::get_le64(recor
 
 /// The number of overflow pages for a value of this size.
 inline std::uint64_t overflow_pages(std::uint64_t value_size, std::uint64_t page_size) { return (kPageHead - 1 + value_size) / page_size + 1; }
-/// Describes what is wrong with the first overflow page, or returns null. `head` contains its first kPageHead bytes.
-const char* check_overflow_head(const char* head, std::uint64_t number, std::uint64_t pages);
+/// The number of overflow pages that a value owns. `head` contains the first kPageHead bytes of the first one. It may be
+/// more than the value needs: a value that the same transaction overwrites by a shorter one keeps its pages
+/// (mdb_cursor_put), and LMDB shortens rows of the free list in this way (mdb_freelist_save).
+std::uint64_t owned_pages(const char* head);
+/// Describes what is wrong with the first overflow page of a value that needs so many pages, or returns null.
+const char* check_overflow_head(const char* head, std::uint64_t number, std::uint64_t needed);
 
 /// Describes what is wrong with a row of the free list, or returns null. The row contains a count, and then that many
-/// page numbers, the highest first. `may_be_free` is called with each of them in this order.
+/// page numbers, the highest first. `may_be_free` is called with each of them in this order. The row may be longer: one
+/// that LMDB has reserved and then not needed keeps its size, with the count 0 (mdb_freelist_save).
 const char* check_free_list(base::BytesView list, const std::function<bool(std::uint64_t page)>& may_be_free);
 
 }  // namespace etcdpp::backend

@@ -42,6 +42,9 @@ base::Result<> PathCheck::check_value(const PageView& leaf, std::size_t at) {
   const std::uint64_t pages = overflow_pages(leaf.value_size(at), map.page_size());
   if (number < 2 || !map.contains(map.page(number + pages) - 1)) return damaged(leaf.number(), "points to pages outside of the file");
   if (const char* wrong = check_overflow_head(map.page(number), number, pages)) return damaged(number, wrong);
+  // Rows of the tree `key` are never overwritten, so they own no spare pages.
+  const std::uint64_t owned = owned_pages(map.page(number));
+  if (tree_ == "key" ? owned != pages : !map.contains(map.page(number + owned) - 1)) return damaged(number, "claims pages that are not its own");
   return {};
 }
 
