@@ -77,6 +77,10 @@ std::optional<std::string_view> find_refusal(const net::HttpRequest& request, co
   return std::nullopt;
 }
 
+bool is_of_cluster(const net::HttpHeaders& answer, const Transport::Options& options) {
+  return lookup_in(answer).header("X-Etcd-Cluster-ID") == base::hex(options.cluster_id);
+}
+
 bool has_streams(const net::HttpHeaders& answer) {
   const auto version = version_of(lookup_in(answer), "X-Server-Version");
   return version && *version >= MinorVersion{2, 1};

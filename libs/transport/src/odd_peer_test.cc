@@ -88,7 +88,13 @@ TEST_CASE("transport: refusals of a peer are understood") {
     CHECK(node.logger.count("request sent was refused by remote peer") <= 2);
     return node.member.seen().removed > 0;
   };
-  CHECK(meets(410, "removed member\n"));
+  const net::HttpHeaders of_member{{"X-Server-Version", "3.7.1"}, {"X-Etcd-Cluster-ID", base::hex(Node::kCluster)}};
+  CHECK(meets(410, "removed member\n", of_member));
+  CHECK(meets(403, R"({"message":"cannot process message from removed member"})", of_member));
+  CHECK(!meets(403, R"({"message":"cannot process message to mismatch member"})", of_member));
+  // A proxy, or a member of another cluster, has the address.
+  CHECK(!meets(403, "Forbidden", {}));
+  CHECK(!meets(410, "removed member\n", {{"X-Etcd-Cluster-ID", "abc"}}));
   CHECK(!meets(412, "cluster ID mismatch\n"));
   CHECK(!meets(404, "error sender not found\n"));
   CHECK(!meets(500, std::string(100'000, 'x')));

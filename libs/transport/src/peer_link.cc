@@ -31,12 +31,12 @@ void PeerLink::failed(std::string_view what, std::string_view why) {
   });
 }
 
-void PeerLink::refused(std::string_view what, unsigned status, std::string_view text) {
+void PeerLink::refused(std::string_view what, unsigned status, std::string_view text, bool of_cluster) {
   while (text.ends_with('\n')) text.remove_suffix(1);
   const std::string refusal = std::to_string(status) + " " + base::printable(text);
   failed(what, refusal);
-  // 410 answers a stream, and 403 a message.
-  if (status == 410 || status == 403) context.member.removed_from_cluster();
+  // 410 answers a stream, and 403 a message. etcd also answers 403 to a message that is meant for another member.
+  if (of_cluster && (status == 410 || status == 403) && text.contains("removed member")) context.member.removed_from_cluster();
   if (std::exchange(last_refusal_, refusal) == refusal) return;
   context.logger.warn("request sent was refused by remote peer",
                       {{"local-member-id", base::hex(context.options.id)}, {"remote-peer-id", base::hex(id)}, {"connection", what}, {"error", refusal}});

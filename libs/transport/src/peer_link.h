@@ -31,8 +31,8 @@ class PeerLink {
   /// `what` is the connection, such as "stream Message", and `why` is the error.
   void failed(std::string_view what, std::string_view why);
   /// The peer has answered a request with an error. This logs it once until it answers differently, and stops the member if it was
-  /// removed from the cluster.
-  void refused(std::string_view what, unsigned status, std::string_view text);
+  /// removed from the cluster. Only an answer that is `of_cluster` (is_of_cluster()) can say that.
+  void refused(std::string_view what, unsigned status, std::string_view text, bool of_cluster);
 
  private:
   bool active_ = false;

@@ -57,6 +57,7 @@ class Pipeline::Post final : private net::HttpClientHandler {
   void on_head(unsigned status, const net::HttpHeaders& headers) override {
     pipeline_.link_.context.note_form_taken(pipeline_.link_.id, headers);
     status_ = status;
+    of_cluster_ = is_of_cluster(headers, pipeline_.link_.context.options);
   }
   void on_body(std::string_view bytes) override { text_.append(bytes.substr(0, kLongestText - text_.size())); }
   void on_end() override {
@@ -65,7 +66,7 @@ class Pipeline::Post final : private net::HttpClientHandler {
       link.succeeded();
       link.context.ledger.change(link.id, [&](PeerNumbers& numbers) { numbers.sent_bytes += size_; });
     } else {
-      link.refused(kPipeline, status_, text_);
+      link.refused(kPipeline, status_, text_, of_cluster_);
       lost();
     }
     leave();
@@ -98,6 +99,7 @@ class Pipeline::Post final : private net::HttpClientHandler {
   std::optional<raft::Message> proposal_;  // the message, if it is one
   std::size_t size_ = 0;
   unsigned status_ = 0;
+  bool of_cluster_ = false;
   std::string text_;
   std::unique_ptr<net::HttpClientCall> call_;
 };

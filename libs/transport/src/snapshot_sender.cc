@@ -64,6 +64,7 @@ class SnapshotSender::Post final : private net::HttpClientHandler {
   void on_head(unsigned status, const net::HttpHeaders& headers) override {
     sender_.link_.context.note_form_taken(sender_.link_.id, headers);
     status_ = status;
+    of_cluster_ = is_of_cluster(headers, sender_.link_.context.options);
   }
   void on_body(std::string_view bytes) override { text_.append(bytes.substr(0, kLongestAnswer - text_.size())); }
   void on_failed(const std::string& why) override { fail(why); }
@@ -75,7 +76,7 @@ class SnapshotSender::Post final : private net::HttpClientHandler {
       report(true, {});
       return leave();
     }
-    sender_.link_.refused(kSnapshotPost, status_, text_);
+    sender_.link_.refused(kSnapshotPost, status_, text_, of_cluster_);
     fail("status " + std::to_string(status_) + " " + base::printable(text_));
   }
 
@@ -126,6 +127,7 @@ class SnapshotSender::Post final : private net::HttpClientHandler {
   bool complete_ = false;  // the whole body was written
   bool over_ = false;
   unsigned status_ = 0;
+  bool of_cluster_ = false;
   std::string text_;
   std::unique_ptr<net::HttpClientCall> call_;
 };

@@ -41,6 +41,7 @@ void StreamReader::on_head(unsigned status, const net::HttpHeaders& headers) {
   link_.context.note_form_taken(link_.id, headers);
   if (status != 200 || !has_streams(headers)) {
     refusal_ = status;
+    of_cluster_ = is_of_cluster(headers, link_.context.options);
     return;
   }
   if (kind_ == StreamKind::kAppend) decoder_.emplace<AppendStreamDecoder>(link_.context.options.id, link_.id);
@@ -79,7 +80,7 @@ void StreamReader::read(std::string_view bytes) {
 void StreamReader::on_end() {
   if (refusal_ == 0) return on_failed("the peer has ended the stream");
   link_.urls.failed(url_);
-  link_.refused(stream_name(kind_), refusal_, refusal_text_);
+  link_.refused(stream_name(kind_), refusal_, refusal_text_, of_cluster_);
   open_later();
 }
 
