@@ -1,6 +1,8 @@
 // This is hop 10 of a Put: see docs/LIFE_OF_A_PUT.md.
 #include "apply_loop.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include <etcdpp/base/failpoint.h>
@@ -16,6 +18,7 @@
 #include "errc.h"
 #include "known_bugs.h"
 #include "legacy_request.h"
+#include "membership_rules.h"
 #include "read_allowance.h"
 #include "small_buckets.h"
 
@@ -261,8 +264,10 @@ void ApplyLoop::apply_request(const raft::Entry& entry, const etcdserverpb::Inte
     return;
   }
   // Only etcd's members accept such requests for now. Without them, this member would differ from the others.
-  if (!applied.response && applied.response.error().code == Errc::kNotSupportedYet) {
-    if (ports_.on_user_change && !request.has_auth_enable()) return ports_.on_user_change();
+  // After a change was skipped, the rows no longer tell whether the next one fails.
+  if ((!applied.response && applied.response.error().code == Errc::kNotSupportedYet) || (skipped_user_change_ && !can_apply(request))) {
+    skipped_user_change_ = ports_.on_user_change && !request.has_auth_enable();
+    if (skipped_user_change_) return ports_.on_user_change();
     ports_.failure.report("committed entry cannot be applied",
                           base::Error(Errc::kNotSupportedYet, fmt::format("entry {} changes users or roles, which etcdpp does not have yet; replace this member by one of "
                                                                           "etcd (etcdctl member remove {}, and then member add)", entry.index, base::hex(state_->local_member_id))));
@@ -270,6 +275,8 @@ void ApplyLoop::apply_request(const raft::Entry& entry, const etcdserverpb::Inte
   }
   if (request.has_alarm() || request.has_cluster_version_set() || request.has_cluster_member_attr_set() || request.has_downgrade_info_set())
     facts_changed_ = true;
+  if (has_bug(KnownBug::kLocalSettingInSum) && request.has_lease_grant())
+    state_->backend.buffer().add_to_sum(static_cast<std::uint64_t>(std::max(request.lease_grant().ttl(), state_->lessor->min_ttl_seconds())));
   if (request.has_lease_revoke()) ports_.on_lease_revoked(request.lease_revoke().id());
   if (request.has_cluster_version_set()) follow_cluster_version(request.cluster_version_set().ver());
   answer(id, std::move(applied));
@@ -368,7 +375,7 @@ base::Result<> ApplyLoop::change_membership(const raft::Entry& entry, raft::Conf
         return {};
       }
       context.member.is_learner = change.type == raft::ConfChangeType::kAddLearnerNode;
-      ETCDPP_TRY(membership.validate_add(context.member, state_->max_learners));
+      ETCDPP_TRY(membership.validate_add(context.member, learner_limit_in(change.context).value_or(state_->max_learners)));
       state_->logger.info("added member", {{"local-member-id", base::hex(state_->local_member_id)},
                                           {"added-peer-id", base::hex(change.node_id)},
                                           {"added-peer-peer-urls", context.member.peer_urls},

@@ -193,6 +193,7 @@ class ApplyLoop {
   bool facts_changed_ = false;
   bool publish_due_ = false;
   bool raising_no_space_ = false;
+  bool skipped_user_change_ = false;
   struct WaitingForApply {
     base::Instant deadline;
     std::move_only_function<void(base::Result<>)> then;

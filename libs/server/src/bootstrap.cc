@@ -146,14 +146,16 @@ base::Result<wal::Start> find_start(const BootstrapOptions& o, std::uint64_t app
 /// The database gets the missing entries again from the log. Usually, these are the last entries before the end of the
 /// process, which this member wrote itself. If there are more, they may come from an older program, or belong to
 /// another history.
-base::Result<> check_replay(const BootstrapOptions& o, const backend::OpenedState& database, const std::vector<raft::Entry>& entries) {
+base::Result<> check_replay(const BootstrapOptions& o, const backend::Backend& backend, const std::vector<raft::Entry>& entries) {
+  const backend::OpenedState& database = backend.opened();
   const std::string directory = o.config.effective_wal_dir();
   if (const auto term = other_term(entries, database.consistent_index, database.term))
     return base::Error(Errc::kBadDataDirectory,
                        fmt::format("the database in {} has applied entry {} of term {}, but in the log in {} that entry has term {}: the two do "
                                    "not belong together; restore a database and a log of the same time",
                                    o.config.effective_data_dir(), database.consistent_index, database.term, directory, *term));
-  if (const auto unknown = first_unknown_request(entries, database.consistent_index))
+  ETCDPP_ASSIGN(const auto rows, backend.database()->begin_read());
+  if (const auto unknown = first_unknown_request(entries, database.consistent_index, &rows))
     return base::Error(Errc::kBadDataDirectory, fmt::format("the database in {} lacks the entries that the log in {} has after index {}, and cannot apply "
                                                             "them: there is {} at index {}; restore the database from a backup",
                                                             o.config.effective_data_dir(), directory, database.consistent_index, unknown->what, unknown->index));
@@ -207,7 +209,7 @@ base::Result<Bootstrapped> restart(const BootstrapOptions& o) {
   boot.log = std::move(opened.wal);
   if (opened.read.restarted_from) start = *opened.read.restarted_from;
   if (start.index == 0 && consistent_index == 0 && opened.read.hard_state.empty()) return begin_again(o, metadata, std::move(boot));
-  if (found.replays || applied.backend->opened().created) ETCDPP_TRY(check_replay(o, applied.backend->opened(), opened.read.entries));
+  if (found.replays || applied.backend->opened().created) ETCDPP_TRY(check_replay(o, *applied.backend, opened.read.entries));
   if (applied.auth_enabled)
     return base::Error(Errc::kNotSupportedYet, "the data directory has authentication enabled");
   if (applied.membership.removed(boot.member_id))

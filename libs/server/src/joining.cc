@@ -46,14 +46,19 @@ std::optional<RunningCluster> read_members(const PeerAnswer& answer) {
   return cluster;
 }
 
-/// The first member that answers tells about all.
-std::optional<RunningCluster> find_cluster(Questions& questions, const std::vector<std::string>& urls, base::Duration patience) {
+/// The first member that answers tells about all. Another cluster may have the address of a member that is down, so a list that
+/// `fits` is preferred.
+template <typename Fits>
+std::optional<RunningCluster> find_cluster(Questions& questions, const std::vector<std::string>& urls, base::Duration patience, const Fits& fits) {
+  std::optional<RunningCluster> first;
   for (const std::string& url : urls) {
     const auto answer = questions.get({url}, "/members", patience);
     if (!answer) continue;
-    if (auto cluster = read_members(*answer)) return cluster;
+    auto cluster = read_members(*answer);
+    if (cluster && fits(*cluster)) return cluster;
+    if (!first) first = std::move(cluster);
   }
-  return std::nullopt;
+  return first;
 }
 
 /// With an address instead of a name, if there is one.
@@ -99,6 +104,9 @@ base::Result<> check_versions(Questions& questions, const RunningCluster& cluste
   bool known = false, downgrading = false;
   for (const MemberRecord& member : cluster.members) {
     if (member.id == self) continue;
+    // The answer about the version does not say who gives it.
+    const auto identity = questions.get(member.peer_urls, "/members", kJoinPatience);
+    if (!identity || !identity->is_of_cluster(cluster.id)) continue;
     const auto answer = questions.get(member.peer_urls, "/version", kJoinPatience);
     if (!answer) continue;
     const auto document = nlohmann::json::parse(answer->body, nullptr, false);
@@ -129,7 +137,8 @@ base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, s
   std::ranges::sort(urls);
   if (urls.empty() && !joins) return std::nullopt;
   Questions questions(clock, std::move(tls));
-  auto cluster = find_cluster(questions, urls, joins ? kJoinPatience : kFirstStartPatience);
+  auto cluster = find_cluster(questions, urls, joins ? kJoinPatience : kFirstStartPatience,
+                              [&](const RunningCluster& found) { return !joins || find_self(config, flags, found).has_value(); });
   if (!joins) {
     if (!cluster) return std::nullopt;
     ETCDPP_ASSIGN(const config::BootstrapIdentity identity, config::bootstrap_identity(flags, config.initial_cluster_token));

@@ -12,6 +12,7 @@ enum class KnownBug {
   kRevocationInAnyTerm,      ///< The revocation of a lease is valid although another member leads by now.
   kOlderMarker,              ///< The marker of a periodic snapshot follows that of a newer snapshot from another member.
   kOldConfState,             ///< A start takes the members from the marker in the log, although the database is newer.
+  kLocalSettingInSum,        ///< The state sum depends on the shortest lease that this member grants.
 };
 
 #ifdef ETCDPP_KNOWN_BUGS

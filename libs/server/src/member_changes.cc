@@ -77,7 +77,7 @@ void MemberChanges::add(std::vector<std::string> peer_urls, bool learner, net::E
   raft::ConfChange change;
   change.type = learner ? raft::ConfChangeType::kAddLearnerNode : raft::ConfChangeType::kAddNode;
   change.node_id = member.id;
-  change.context = member_json(member);
+  change.context = addition_json(member, static_cast<std::size_t>(basics_.config.max_learners));
   propose(std::move(change), home, [member, done = std::move(done)](const base::Result<>& applied) mutable {
     done(applied ? base::Result<MemberRecord>(std::move(member)) : applied.error());
   });

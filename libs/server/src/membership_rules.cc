@@ -1,6 +1,7 @@
 #include "membership_rules.h"
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 #include "errc.h"
 
@@ -66,6 +67,19 @@ base::Result<> may_remove(const Membership& membership, raft::NodeId id, const C
   if (id != connections.self && !connections.active_since(id)) return {};  // it is no part of the majority that works now
   if (count_connected(membership, connections) < majority_of(others.all) + 1) return base::Error(Errc::kUnhealthyCluster);
   return {};
+}
+
+std::string addition_json(const MemberRecord& member, std::size_t max_learners) {
+  std::string json = member_json(member);
+  if (member.is_learner) json.insert(json.size() - 1, fmt::format(R"(,"maxLearners":{})", max_learners));
+  return json;
+}
+
+std::optional<std::size_t> learner_limit_in(std::string_view context) {
+  const auto parsed = nlohmann::json::parse(context, nullptr, false);
+  const auto limit = parsed.find("maxLearners");
+  if (limit == parsed.end() || !limit->is_number_unsigned()) return std::nullopt;
+  return limit->get<std::size_t>();
 }
 
 base::Result<> may_start(std::int64_t learners, std::int64_t max_learners) {

@@ -2,6 +2,8 @@
 
 #include <functional>
 #include <optional>
+#include <string>
+#include <string_view>
 
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/result.h>
@@ -25,7 +27,13 @@ base::Result<> may_add(const Membership& membership, bool learner, const Connect
 base::Result<> may_promote(const Membership& membership);
 base::Result<> may_remove(const Membership& membership, raft::NodeId id, const Connections& connections);
 
-/// Apply decides about new learners by --max-learners, so a member with a lower limit than the others would get another membership.
+/// The context of the conf change that adds `member`. For a learner, it has the --max-learners of the member that proposes it, so that
+/// all members apply the same limit, whatever their own flag says. etcd ignores that field.
+std::string addition_json(const MemberRecord& member, std::size_t max_learners);
+/// The limit in such a context. Those of etcd and of the first release have none; apply then takes this member's flag, as they do.
+std::optional<std::size_t> learner_limit_in(std::string_view context);
+
+/// A member with a lower limit than the others would get another membership from entries that do not name their limit.
 base::Result<> may_start(std::int64_t learners, std::int64_t max_learners);
 
 }  // namespace etcdpp::server

@@ -62,3 +62,14 @@ TEST_CASE("membership rules: a learner always may go, and may vote if there is a
   CHECK(may_promote(membership));
   CHECK(code_of(may_promote(cluster_of(3, {2, 3}))) == Errc::kNotEnoughStarted);
 }
+
+TEST_CASE("membership rules: the entry that adds a learner carries the limit of its proposer") {
+  etcdpp::server::MemberRecord record;
+  record.id = 7;
+  record.peer_urls = {"http://m7:2380"};
+  CHECK(etcdpp::server::addition_json(record, 3) == member_json(record));
+  record.is_learner = true;
+  CHECK(etcdpp::server::learner_limit_in(etcdpp::server::addition_json(record, 3)) == 3);
+  CHECK(member_json(etcdpp::server::parse_member_json(etcdpp::server::addition_json(record, 3))->member) == member_json(record));
+  for (const std::string& other : {member_json(record), std::string("["), std::string(R"({"maxLearners":-1})")}) CHECK(!etcdpp::server::learner_limit_in(other));
+}

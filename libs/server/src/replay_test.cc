@@ -11,6 +11,7 @@
 #include <etcdpp/mvcc/key_value.h>
 #include <etcdpp/mvcc/revision.h>
 
+#include <etcdserverpb/raft_internal.pb.h>
 #include <etcdserverpb/rpc.pb.h>
 
 #include "request_codec.h"
@@ -90,6 +91,22 @@ TEST_CASE("replay: a state can be saved between two entries, and is continued fr
   REQUIRE(second->apply(put_entry(4, "c", "3")));
   REQUIRE(second->save(place.path + "/other.db"));
   CHECK(keys_in(place.path + "/other.db") == std::map<std::string, std::string>{{"a", "1"}, {"b", "1"}, {"c", "3"}});
+}
+
+TEST_CASE("replay: after a skipped change of users, no later one is taken for refused") {
+  const ReplayPlace place;
+  const auto replay = open_replay(place, "users");
+  etcdserverpb::InternalRaftRequest enable, add;
+  enable.mutable_auth_enable();
+  add.mutable_auth_user_add()->set_name("root");
+  const auto apply = [&](raft::Index index, const etcdserverpb::InternalRaftRequest& request) {
+    return replay->apply({raft::EntryType::kNormal, 1, index, base::SharedBytes(request.SerializeAsString())}).has_value();
+  };
+  CHECK(apply(1, enable));
+  CHECK(replay->user_changes() == 0);
+  CHECK(apply(2, add));
+  CHECK(replay->user_changes() == 1);
+  CHECK(!apply(3, enable));
 }
 
 TEST_CASE("replay: many entries pass, although the database commits meanwhile") {

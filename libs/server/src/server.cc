@@ -17,6 +17,7 @@
 
 #include "archive/archiver.h"
 #include "discovery.h"
+#include "divergence.h"
 #include "errc.h"
 #include "http/endpoints.h"
 #include "joining.h"
@@ -91,7 +92,9 @@ class Server::Running {
   base::Result<> open_member(Options& options, bool is_new);
   void add_services(std::uint64_t seed);
   /// The data of this member are wrong. Its clients shall go on elsewhere.
-  void turn_away();
+  void turn_away(base::Env& env);
+  /// The same after a start, if the data were found wrong before.
+  base::Result<> recall_divergence(base::Env& env, bool existed);
   /// If this member leads, somebody else should do so before it stops. Otherwise the others would wait for an election timeout.
   void hand_over();
   void serve();
@@ -157,13 +160,14 @@ base::Result<> Server::Running::start(Options options) {
   const std::uint64_t seed = options.seed;
   base::Env& env = options.env;
   ETCDPP_TRY(open_member(options, !existed));
+  ETCDPP_TRY(recall_divergence(env, existed));
   if (config_.feature_gates.initial_corrupt_check && existed && network_) ETCDPP_TRY(compare_with_others(*member_, tls_.peers));
   add_services(seed);
   if (!config_.wal_archive.empty()) archiver_ = std::make_unique<Archiver>(member_->basics(), member_->cluster(), member_->storage(), env);
   threads_ = std::make_unique<Threads>(*member_, io_, *watch_, readers_, archiver_.get());
   if (on_peer_port) on_peer_port({*member_, [this] { threads_->run_for_peers(); }});
   if (network_)
-    network_->start(*member_, *hasher_, {.run = [this] { threads_->run_for_peers(); }, .on_removed = on_removed, .on_diverged = [this] { turn_away(); }});
+    network_->start(*member_, *hasher_, {.run = [this] { threads_->run_for_peers(); }, .on_removed = on_removed, .on_diverged = [this, &env] { turn_away(env); }});
   threads_->start();
   maintenance_->defragment_at_start();
   for (const auto& listener : monitoring_listeners_) {
@@ -250,8 +254,21 @@ void Server::Running::add_services(std::uint64_t seed) {
   if (network_) add_peer_endpoints(network_->http(), *member_, *hasher_, *changes_);
 }
 
-void Server::Running::turn_away() {
-  health_.set_serving(false, make_error_code(Errc::kDiverged).message());
+base::Result<> Server::Running::recall_divergence(base::Env& env, bool existed) {
+  if (!env.exists(divergence_mark(config_))) return {};
+  // The data are new, or the operator has chosen them as those of a new cluster.
+  if (!existed || config_.force_new_cluster) return remove_divergence_mark(env, config_, logger_);
+  member_->set_diverged();
+  health_.give_up(make_error_code(Errc::kDiverged).message());
+  log_divergence(config_, member_->facts()->membership, member_->state().member_id, logger_);
+  return {};
+}
+
+void Server::Running::turn_away(base::Env& env) {
+  if (const auto marked = write_divergence_mark(env, config_); !marked)
+    logger_.error("failed to mark the data directory as diverged; do not start this member on it again", {{"error", marked.error().message()}});
+  health_.give_up(make_error_code(Errc::kDiverged).message());
+  log_divergence(config_, member_->facts()->membership, member_->state().member_id, logger_);
   // New calls are refused already. The open ones end with their connections.
   static_cast<void>(readers_.run([this] {
     const std::lock_guard lock(listeners_mutex_);

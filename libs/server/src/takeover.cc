@@ -27,6 +27,7 @@
 #include "entry_decoder.h"
 #include "errc.h"
 #include "legacy_request.h"
+#include "users_and_roles.h"
 
 namespace etcdpp::server {
 
@@ -88,12 +89,12 @@ base::Result<> check_facts(const std::string& database, const exchange::EtcdFact
 }
 
 /// Describes the request of an entry if this server cannot apply it. Otherwise, the result is empty.
-std::optional<std::string> unknown_request(const raft::Entry& entry, EntryDecoder& decoder) {
+std::optional<std::string> unknown_request(const raft::Entry& entry, EntryDecoder& decoder, const backend::ReadTransaction* rows) {
   if (entry.type == raft::EntryType::kConfChangeV2) return "a joint configuration change";
   if (entry.type == raft::EntryType::kConfChange || entry.data.empty()) return std::nullopt;
   std::optional<std::string> unknown;
-  const auto decoded = decoder.decode(entry.data.view(), [&unknown](const etcdserverpb::InternalRaftRequest& r) {
-    if (!can_apply(r)) unknown = "a change of users or roles";
+  const auto decoded = decoder.decode(entry.data.view(), [&unknown, rows](const etcdserverpb::InternalRaftRequest& r) {
+    if (!can_apply(r) && (!rows || would_change(r, *rows).value_or(false))) unknown = "a change of users or roles";
   });
   if (decoded) return unknown;
   const auto legacy = read_legacy_request(entry.data.view());
@@ -196,11 +197,11 @@ base::Error two_databases(const BootstrapOptions& o, const std::string& theirs, 
 
 }  // namespace
 
-std::optional<UnknownRequest> first_unknown_request(const std::vector<raft::Entry>& entries, std::uint64_t applied) {
+std::optional<UnknownRequest> first_unknown_request(const std::vector<raft::Entry>& entries, std::uint64_t applied, const backend::ReadTransaction* rows) {
   EntryDecoder decoder;
   for (const raft::Entry& entry : entries) {
     if (entry.index <= applied) continue;
-    if (auto unknown = unknown_request(entry, decoder)) return UnknownRequest{entry.index, *std::move(unknown)};
+    if (auto unknown = unknown_request(entry, decoder, rows)) return UnknownRequest{entry.index, *std::move(unknown)};
   }
   return std::nullopt;
 }

@@ -52,12 +52,14 @@ base::Result<> take_over_etcd(const BootstrapOptions& options, const wal::Metada
 /// example by a unit that is still enabled, it fails and leaves such a file.
 base::Result<> remove_empty_etcd_database(const BootstrapOptions& options);
 
-/// The first entry above `applied` that etcdpp cannot apply, and its request. It is empty if there is none.
+/// The first entry above `applied` that etcdpp cannot apply, and its request. It is empty if there is none. With the
+/// `rows` of the database, a change of users or roles does not count if it fails or changes nothing.
 struct UnknownRequest {
   std::uint64_t index = 0;
   std::string what;
 };
-std::optional<UnknownRequest> first_unknown_request(const std::vector<raft::Entry>& entries, std::uint64_t applied);
+std::optional<UnknownRequest> first_unknown_request(const std::vector<raft::Entry>& entries, std::uint64_t applied,
+                                                    const backend::ReadTransaction* rows = nullptr);
 
 /// The term of the entry at `index`, if the log has this entry with a term other than `term`. The database and the log
 /// then belong to different histories.

@@ -8,6 +8,7 @@
 #include <etcdpp/config/duration.h>
 
 #include "../errc.h"
+#include "../users_and_roles.h"
 #include "requests.h"
 
 namespace etcdpp::server {
@@ -55,6 +56,17 @@ std::optional<base::Error> refused_by_auth(const ApplyState&, const InternalRaft
 bool changes_nothing(const InternalRaftRequest& r) {
   return r.has_auth_status() || r.has_auth_user_get() || r.has_auth_user_list() || r.has_auth_role_get() || r.has_auth_role_list() ||
          r.has_authenticate() || r.has_auth_disable() || r.has_downgrade_version_test();
+}
+
+/// Members of etcd judge a change of users or roles only when they apply it, so the log also has those that fail or change
+/// nothing. No entry changes these rows here, so the committed ones are the present ones.
+base::Result<ResponseMessage> apply_auth_change(const ApplyState& state, const InternalRaftRequest& r) {
+  const auto database = state.backend.database();
+  const auto rows = database->begin_read();
+  if (!rows) return half_done(rows.error());
+  ETCDPP_ASSIGN(const bool changes, would_change(r, *rows));
+  if (changes) return base::Error(Errc::kNotSupportedYet);
+  return ResponseMessage{};
 }
 
 }  // namespace
@@ -135,7 +147,7 @@ Applied Applier::dispatch(const InternalRaftRequest& r, std::uint64_t entry_inde
     return {};
   }
   if (changes_nothing(r)) return {};
-  return {base::Result<ResponseMessage>(base::Error(Errc::kNotSupportedYet)), false};
+  return {apply_auth_change(state_, r), false};
 }
 
 }  // namespace etcdpp::server

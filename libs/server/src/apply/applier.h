@@ -8,7 +8,8 @@
 
 namespace etcdpp::server {
 
-/// False for the changes of users and roles, which Applier answers with kNotSupportedYet.
+/// False for the changes of users and roles, which Applier answers with kNotSupportedYet, unless they fail or change nothing
+/// (users_and_roles.h).
 bool can_apply(const etcdserverpb::InternalRaftRequest& request);
 
 /// Applies a request. It goes through these steps: corrupt, capped, auth, quota, backend.

@@ -7,7 +7,8 @@ namespace etcdpp::server {
 
 base::Result<ResponseMessage> apply_lease_grant(ApplyState& state, const etcdserverpb::LeaseGrantRequest& request) {
   ETCDPP_ASSIGN(const std::int64_t ttl, state.lessor->grant(request.id(), request.ttl(), state.clock.now()));
-  state.backend.buffer().add_to_sum(static_cast<std::uint64_t>(request.id()) ^ static_cast<std::uint64_t>(ttl) << 32);
+  // The granted time must stay out of the sum, because its minimum follows this member's --election-timeout.
+  state.backend.buffer().add_to_sum(static_cast<std::uint64_t>(request.id()) ^ static_cast<std::uint64_t>(request.ttl()) << 32);
   state.metrics.leases_granted.add(1);
   state.metrics.lease_ttl.observe(static_cast<double>(ttl));
   auto response = std::make_unique<etcdserverpb::LeaseGrantResponse>();

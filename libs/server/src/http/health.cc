@@ -63,6 +63,7 @@ void health(const HealthSources& from, net::HttpExchangePtr exchange) {
   const auto excluded = request.query_values("exclude");
   const auto serializable = request.query_values("serializable");
   const bool local = !serializable.empty() && serializable.front() == "true";
+  if (from.cluster.state().diverged) return answer_health(from, *exchange, make_error_code(Errc::kDiverged).message());
   const auto facts = from.cluster.facts();
   for (const Alarm& alarm : facts->alarms.active()) {
     if (std::ranges::find(excluded, alarm_name(alarm.kind)) != excluded.end()) continue;

@@ -77,7 +77,7 @@ void CorruptionChecks::ask_others(std::int64_t revision, std::move_only_function
 }
 
 void CorruptionChecks::compare_present() {
-  if (!member_.state().is_leader()) return;
+  if (!member_.state().is_leader() || member_.state().diverged) return;
   const auto failed = [this](const base::Error& error) { member_.basics().logger.warn("failed to check hash kv", {{"error", error.message()}}); };
   hasher_.hash(0, thread_, [this, failed](const base::Result<KeyHasher::Hash>& before) {
     if (!before) return failed(before.error());
@@ -112,7 +112,7 @@ void CorruptionChecks::judge_present(const KeyHasher::Hash& before, const KeyHas
 }
 
 void CorruptionChecks::compare_compactions() {
-  if (!member_.state().is_leader()) return;
+  if (!member_.state().is_leader() || member_.state().diverged) return;
   std::vector<mvcc::KeyValueHash> hashes = member_.views().hashes().all();
   std::erase_if(hashes, [this](const mvcc::KeyValueHash& hash) { return hash.revision <= checked_compaction_; });
   std::ranges::reverse(hashes);

@@ -6,6 +6,7 @@
 #include <future>
 #include <utility>
 
+#include <etcdpp/base/bytes.h>
 #include <etcdpp/net/timer_wheel.h>
 
 #include "../errc.h"
@@ -27,6 +28,8 @@ std::string PeerAnswer::header(std::string_view name) const {
   lookup.headers = headers;
   return std::string(lookup.header(name));
 }
+
+bool PeerAnswer::is_of_cluster(std::uint64_t cluster_id) const { return header("X-Etcd-Cluster-ID") == base::hex(cluster_id); }
 
 /// A request, with the URLs that are still to be asked.
 class PeerClient::Question final : private net::HttpClientHandler, private net::Timer {

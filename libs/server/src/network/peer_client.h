@@ -24,6 +24,9 @@ struct PeerAnswer {
 
   /// The first value of this header, or empty.
   std::string header(std::string_view name) const;
+  /// Whether it names this cluster, as the answers of members about members, hashes and sums do. Otherwise it may come from a
+  /// proxy, or from the next owner of the address.
+  bool is_of_cluster(std::uint64_t cluster_id) const;
 };
 
 /// Asks other members something over their peer ports. Messages of raft go another way (transport::Transport).

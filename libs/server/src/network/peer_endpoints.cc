@@ -122,7 +122,7 @@ class PeerEndpoints : public std::enable_shared_from_this<PeerEndpoints> {
 
   /// For StateWatch. etcd has no such path.
   void state_sums(net::HttpExchangePtr exchange) const {
-    if (!refuse_method(*exchange, "GET")) respond(*exchange, net::HttpResponse::json(200, encode_sums(member_.apply_loop().state_sums().told())));
+    if (!refuse_method(*exchange, "GET")) respond(*exchange, net::HttpResponse::json(200, encode_sums(cluster_.state().member_id, member_.apply_loop().state_sums().told())));
   }
 
   const Cluster& cluster() const { return cluster_; }

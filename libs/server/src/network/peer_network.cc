@@ -179,7 +179,10 @@ void PeerNetwork::ask_others(const net::OutgoingRequest& request, base::Duration
   const auto facts = member_->facts();
   for (const auto& [id, member] : facts->membership.members())
     if (id != member_->state().member_id) others.push_back(id);
-  ask_all(others, request, patience, std::move(then));
+  ask_all(others, request, patience, [cluster = member_->state().cluster_id, then = std::move(then)](PeerAnswers answers) mutable {
+    std::erase_if(answers, [cluster](const auto& answer) { return !answer.second.is_of_cluster(cluster); });
+    then(std::move(answers));
+  });
 }
 
 void PeerNetwork::send(std::vector<raft::Message> messages) {
@@ -193,7 +196,8 @@ void PeerNetwork::send(std::vector<raft::Message> messages) {
 void PeerNetwork::send_snapshot(raft::Message message) {
   member_->send_snapshot([this, message = std::make_shared<raft::Message>(std::move(message))](base::Result<OutgoingSnapshot> begun) {
     const raft::NodeId to = message->to;
-    if (begun && transfers_->begin(std::move(*message), *std::move(begun))) return;
+    // Wrong data must not spread.
+    if (begun && !member_->state().diverged && transfers_->begin(std::move(*message), *std::move(begun))) return;
     member_->snapshot_sent(to, false, 0);
     member_->wake_core();
   });

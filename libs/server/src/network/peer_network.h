@@ -80,7 +80,7 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   /// The same for a message about leases, which is posted to this path.
   void ask_about_leases(raft::NodeId leader, std::string path, const google::protobuf::MessageLite& message, Done<PeerAnswer> done);
   /// Sends the same request to all other members. `then` gets the answers that came in time, in the thread of this network,
-  /// or at once if there is nobody to ask.
+  /// or at once if there is nobody to ask. Answers that do not name this cluster come from strangers, and are left out.
   void ask_others(const net::OutgoingRequest& request, base::Duration patience, std::move_only_function<void(PeerAnswers)> then);
   /// For the metrics.
   std::vector<transport::PeerNumbers> numbers() const;

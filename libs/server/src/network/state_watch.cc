@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "../divergence.h"
 #include "../member.h"
 #include "peer_network.h"
 
@@ -15,19 +16,22 @@ namespace {
 
 constexpr base::Duration kInterval = std::chrono::seconds(4);
 constexpr base::Duration kPatience = std::chrono::seconds(2);
+/// Whoever changes what enters a sum must change this name.
+constexpr const char* kSumsField = "sums2";
 
 }  // namespace
 
-std::string encode_sums(const StateSums::Told& told) {
+std::string encode_sums(raft::NodeId member, const StateSums::Told& told) {
   nlohmann::json sums = nlohmann::json::array();
   for (const StateSums::Sum& sum : told.sums) sums.push_back({sum.index, sum.sum});
-  return nlohmann::json{{"epoch", told.epoch}, {"sums", std::move(sums)}}.dump();
+  return nlohmann::json{{"member", member}, {"epoch", told.epoch}, {"sums", nlohmann::json::array()}, {kSumsField, std::move(sums)}}.dump();
 }
 
-std::optional<StateSums::Told> decode_sums(std::string_view text) {
+std::optional<StateSums::Told> decode_sums(raft::NodeId member, std::string_view text) {
   const auto document = nlohmann::json::parse(text, nullptr, false);
   if (!document.is_object()) return std::nullopt;
-  const auto epoch = document.find("epoch"), sums = document.find("sums");
+  const auto sender = document.find("member"), epoch = document.find("epoch"), sums = document.find(kSumsField);
+  if (sender == document.end() || !sender->is_number_unsigned() || sender->get<std::uint64_t>() != member) return std::nullopt;
   if (epoch == document.end() || !epoch->is_number_unsigned() || sums == document.end() || !sums->is_array() || sums->size() > StateSums::kKept) return std::nullopt;
   StateSums::Told told{epoch->get<std::uint64_t>(), {}};
   for (const auto& sum : *sums) {
@@ -48,7 +52,7 @@ void StateWatch::on_timer() {
     std::map<raft::NodeId, StateSums::Told> others;
     for (const auto& [id, answer] : answers)
       if (answer.status == 200)
-        if (auto told = decode_sums(answer.body)) others[id] = *std::move(told);
+        if (auto told = decode_sums(id, answer.body)) others[id] = *std::move(told);
     judge(others);
   });
 }
@@ -65,17 +69,15 @@ void StateWatch::judge(const std::map<raft::NodeId, StateSums::Told>& others) {
   for (const raft::NodeId id : finding.others)
     log.error("the data of another member differ from those of a majority; replace that member", {{"remote-peer-id", base::hex(id)}});
   if (finding.unclear)
-    log.error("the data of the members differ, and no majority of them is equal; compare them with `etcdppctl endpoint hashkv --cluster`, and replace those that are wrong");
+    log.error("the data of the members differ, and no majority of them is equal; compare their hashes, and replace those that are wrong",
+              {{"command", command_for_voters(member_.facts()->membership).word("endpoint").word("hashkv").text()}});
   if (finding.self) diverged();
 }
 
 void StateWatch::diverged() {
   member_.set_diverged();
-  member_.basics().logger.error("THE DATA OF THIS MEMBER DIFFER from those of a majority, although it has applied the same entries. It does not serve clients any more. Remove it from "
-                                "the cluster, and add it again with an empty data directory",
-                                {{"local-member-id", base::hex(member_.state().member_id)}});
-  member_.cluster().move_leader(raft::kNone, thread_.now() + kInterval, [](const base::Result<>&) {});
   on_diverged_();
+  member_.cluster().move_leader(raft::kNone, thread_.now() + kInterval, [](const base::Result<>&) {});
 }
 
 }  // namespace etcdpp::server

@@ -1,7 +1,5 @@
 #include "auth_service.h"
 
-#include <algorithm>
-#include <optional>
 #include <string>
 
 #include <etcdpp/base/bytes.h>
@@ -11,6 +9,7 @@
 #include "../apply/requests.h"
 #include "../errc.h"
 #include "../small_buckets.h"
+#include "../users_and_roles.h"
 
 namespace etcdpp::server {
 
@@ -18,34 +17,6 @@ namespace {
 
 namespace pb = etcdserverpb;
 using Rows = backend::ReadTransaction;
-
-constexpr std::string_view kRootRole = "root";
-
-/// The user or role with this name. Empty if there is no such row.
-template <typename Record>
-base::Result<std::optional<Record>> find_record(const Rows& rows, backend::Bucket bucket, const std::string& name) {
-  if (name.empty()) return std::optional<Record>();
-  ETCDPP_ASSIGN(const auto row, rows.get(bucket, name));
-  if (!row) return std::optional<Record>();
-  Record record;
-  if (!record.ParseFromArray(row->data(), static_cast<int>(row->size())))
-    return base::Error(Errc::kBadDataDirectory, "bucket " + std::string(backend::bucket_name(bucket)) + ": row " + base::printable(name) + " cannot be decoded");
-  return std::optional<Record>(std::move(record));
-}
-
-base::Result<authpb::User> user_of(const Rows& rows, const std::string& name) {
-  ETCDPP_ASSIGN(auto user, find_record<authpb::User>(rows, backend::Bucket::kAuthUsers, name));
-  if (!user) return base::Error(Errc::kUserNotFound);
-  return *std::move(user);
-}
-
-base::Result<authpb::Role> role_of(const Rows& rows, const std::string& name) {
-  ETCDPP_ASSIGN(auto role, find_record<authpb::Role>(rows, backend::Bucket::kAuthRoles, name));
-  if (!role) return base::Error(Errc::kRoleNotFound);
-  return *std::move(role);
-}
-
-bool has_role(const authpb::User& user, const std::string& role) { return std::ranges::find(user.roles(), role) != user.roles().end(); }
 
 // These methods are about authentication itself.
 
@@ -58,14 +29,16 @@ base::Result<> auth_status(const pb::AuthStatusRequest&, const Rows& rows, pb::A
   return {};
 }
 
-// These methods are about users. As in etcd, each one first checks the existing rows, and refuses a request that makes
-// no sense.
-
-base::Result<> user_add(const pb::AuthUserAddRequest& request, const Rows& rows, pb::AuthUserAddResponse&) {
-  if (request.name().empty()) return base::Error(Errc::kUserEmpty);
-  ETCDPP_ASSIGN(const auto user, find_record<authpb::User>(rows, backend::Bucket::kAuthUsers, request.name()));
-  return base::Error(user ? Errc::kUserAlreadyExists : Errc::kNoUsersAndRoles);
+/// Any change of users or roles. As in etcd, the existing rows are checked first, and a request that makes no sense is refused.
+template <typename Request, typename Response>
+base::Result<> auth_change(const Request& request, const Rows& rows, Response&) {
+  ETCDPP_ASSIGN(const bool changes, would_change(request, rows));
+  if (changes) return base::Error(Errc::kNoUsersAndRoles);
+  return {};
 }
+
+// These methods are about users.
+
 base::Result<> user_get(const pb::AuthUserGetRequest& request, const Rows& rows, pb::AuthUserGetResponse& response) {
   ETCDPP_ASSIGN(auto user, user_of(rows, request.name()));
   *response.mutable_roles() = std::move(*user.mutable_roles());
@@ -77,32 +50,9 @@ base::Result<> user_list(const pb::AuthUserListRequest&, const Rows& rows, pb::A
     return {};
   });
 }
-base::Result<> user_delete(const pb::AuthUserDeleteRequest& request, const Rows& rows, pb::AuthUserDeleteResponse&) {
-  ETCDPP_TRY(user_of(rows, request.name()));
-  return base::Error(Errc::kNoUsersAndRoles);
-}
-base::Result<> user_change_password(const pb::AuthUserChangePasswordRequest& request, const Rows& rows, pb::AuthUserChangePasswordResponse&) {
-  ETCDPP_TRY(user_of(rows, request.name()));
-  return base::Error(Errc::kNoUsersAndRoles);
-}
-base::Result<> user_grant_role(const pb::AuthUserGrantRoleRequest& request, const Rows& rows, pb::AuthUserGrantRoleResponse&) {
-  ETCDPP_ASSIGN(const authpb::User user, user_of(rows, request.user()));
-  if (request.role() != kRootRole) ETCDPP_TRY(role_of(rows, request.role()));
-  if (has_role(user, request.role())) return {};
-  return base::Error(Errc::kNoUsersAndRoles);
-}
-base::Result<> user_revoke_role(const pb::AuthUserRevokeRoleRequest& request, const Rows& rows, pb::AuthUserRevokeRoleResponse&) {
-  ETCDPP_ASSIGN(const authpb::User user, user_of(rows, request.name()));
-  return base::Error(has_role(user, request.role()) ? Errc::kNoUsersAndRoles : Errc::kRoleNotGranted);
-}
 
 // These methods are about roles.
 
-base::Result<> role_add(const pb::AuthRoleAddRequest& request, const Rows& rows, pb::AuthRoleAddResponse&) {
-  if (request.name().empty()) return base::Error(Errc::kRoleEmpty);
-  ETCDPP_ASSIGN(const auto role, find_record<authpb::Role>(rows, backend::Bucket::kAuthRoles, request.name()));
-  return base::Error(role ? Errc::kRoleAlreadyExists : Errc::kNoUsersAndRoles);
-}
 base::Result<> role_get(const pb::AuthRoleGetRequest& request, const Rows& rows, pb::AuthRoleGetResponse& response) {
   ETCDPP_ASSIGN(auto role, role_of(rows, request.role()));
   if (request.role() != kRootRole) {
@@ -120,26 +70,6 @@ base::Result<> role_list(const pb::AuthRoleListRequest&, const Rows& rows, pb::A
     response.add_roles(std::string(name));
     return {};
   });
-}
-base::Result<> role_delete(const pb::AuthRoleDeleteRequest& request, const Rows& rows, pb::AuthRoleDeleteResponse&) {
-  ETCDPP_TRY(role_of(rows, request.role()));
-  return base::Error(Errc::kNoUsersAndRoles);
-}
-base::Result<> role_grant(const pb::AuthRoleGrantPermissionRequest& request, const Rows& rows, pb::AuthRoleGrantPermissionResponse&) {
-  if (!request.has_perm()) return base::Error(Errc::kPermissionNotGiven);
-  const authpb::Permission& perm = request.perm();
-  const bool open_ended = perm.range_end() == std::string_view("\0", 1);
-  if (perm.key().empty() || (!perm.range_end().empty() && !open_ended && perm.range_end() <= perm.key()))
-    return base::Error(Errc::kInvalidAuthManagement);
-  ETCDPP_TRY(role_of(rows, request.name()));
-  return base::Error(Errc::kNoUsersAndRoles);
-}
-base::Result<> role_revoke(const pb::AuthRoleRevokePermissionRequest& request, const Rows& rows, pb::AuthRoleRevokePermissionResponse&) {
-  ETCDPP_ASSIGN(const authpb::Role role, role_of(rows, request.role()));
-  const bool granted = std::ranges::any_of(role.keypermission(), [&](const authpb::Permission& perm) {
-    return perm.key() == request.key() && perm.range_end() == request.range_end();
-  });
-  return base::Error(granted ? Errc::kNoUsersAndRoles : Errc::kPermissionNotGranted);
 }
 
 }  // namespace
@@ -170,19 +100,19 @@ void AuthService::add_to(net::GrpcServer& server) {
   serve(server, "AuthDisable", auth_disable);
   serve(server, "AuthStatus", auth_status);
   serve(server, "Authenticate", authenticate);
-  serve(server, "UserAdd", user_add);
+  serve(server, "UserAdd", auth_change<pb::AuthUserAddRequest, pb::AuthUserAddResponse>);
   serve(server, "UserGet", user_get);
   serve(server, "UserList", user_list);
-  serve(server, "UserDelete", user_delete);
-  serve(server, "UserChangePassword", user_change_password);
-  serve(server, "UserGrantRole", user_grant_role);
-  serve(server, "UserRevokeRole", user_revoke_role);
-  serve(server, "RoleAdd", role_add);
+  serve(server, "UserDelete", auth_change<pb::AuthUserDeleteRequest, pb::AuthUserDeleteResponse>);
+  serve(server, "UserChangePassword", auth_change<pb::AuthUserChangePasswordRequest, pb::AuthUserChangePasswordResponse>);
+  serve(server, "UserGrantRole", auth_change<pb::AuthUserGrantRoleRequest, pb::AuthUserGrantRoleResponse>);
+  serve(server, "UserRevokeRole", auth_change<pb::AuthUserRevokeRoleRequest, pb::AuthUserRevokeRoleResponse>);
+  serve(server, "RoleAdd", auth_change<pb::AuthRoleAddRequest, pb::AuthRoleAddResponse>);
   serve(server, "RoleGet", role_get);
   serve(server, "RoleList", role_list);
-  serve(server, "RoleDelete", role_delete);
-  serve(server, "RoleGrantPermission", role_grant);
-  serve(server, "RoleRevokePermission", role_revoke);
+  serve(server, "RoleDelete", auth_change<pb::AuthRoleDeleteRequest, pb::AuthRoleDeleteResponse>);
+  serve(server, "RoleGrantPermission", auth_change<pb::AuthRoleGrantPermissionRequest, pb::AuthRoleGrantPermissionResponse>);
+  serve(server, "RoleRevokePermission", auth_change<pb::AuthRoleRevokePermissionRequest, pb::AuthRoleRevokePermissionResponse>);
 }
 
 }  // namespace etcdpp::server

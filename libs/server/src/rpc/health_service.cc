@@ -89,17 +89,26 @@ void HealthService::watch(net::GrpcCall& call, std::string_view message) {
   stream->say();
 }
 
+void HealthService::give_up(std::string_view reason) {
+  {
+    std::lock_guard lock(mutex_);
+    given_up_ = true;
+  }
+  set_serving(false, reason);
+}
+
 void HealthService::set_serving(bool serving, std::string_view reason) {
+  std::vector<std::shared_ptr<Stream>> streams;
+  {
+    std::lock_guard lock(mutex_);
+    if (serving && given_up_) return;
+    serving_ = serving;
+    streams.assign(streams_.begin(), streams_.end());
+  }
   if (serving)
     logger_.info("grpc service status changed", {{"service", ""}, {"status", "SERVING"}});
   else
     logger_.warn("grpc service status changed", {{"service", ""}, {"status", "NOT_SERVING"}, {"reason", reason}});
-  serving_ = serving;
-  std::vector<std::shared_ptr<Stream>> streams;
-  {
-    std::lock_guard lock(mutex_);
-    streams.assign(streams_.begin(), streams_.end());
-  }
   for (auto& stream : streams) {
     net::Executor& home = stream->home;
     home.post([stream = std::move(stream)] { stream->say(); });

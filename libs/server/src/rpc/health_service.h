@@ -14,7 +14,7 @@ namespace etcdpp::server {
 
 /// grpc.health.v1.Health: whether this server is serving. There is a status only for the server as a whole ("").
 ///
-/// Threads: set_serving() from any thread. Calls run in their own I/O threads. Limit: a watching stream has at most one
+/// Threads: set_serving() and give_up() from any thread. Calls run in their own I/O threads. Limit: a watching stream has at most one
 /// message that its client has not read. Later changes are sent after that.
 class HealthService {
  public:
@@ -24,6 +24,8 @@ class HealthService {
 
   /// `reason` is for the log. It is used only if `serving` is false.
   void set_serving(bool serving, std::string_view reason = {});
+  /// Like set_serving(false), but for good.
+  void give_up(std::string_view reason);
 
  private:
   class Stream;
@@ -33,6 +35,7 @@ class HealthService {
 
   base::Logger& logger_;
   std::atomic<bool> serving_{true};
+  bool given_up_ ETCDPP_GUARDED_BY(mutex_) = false;
   std::mutex mutex_;
   std::unordered_set<std::shared_ptr<Stream>> streams_ ETCDPP_GUARDED_BY(mutex_);
 };

@@ -99,6 +99,7 @@ void MaintenanceService::status(net::CallRef call, std::string_view) {
   const Downgrade& downgrade = facts->membership.downgrade();
   response.mutable_downgradeinfo()->set_enabled(downgrade.enabled);
   response.mutable_downgradeinfo()->set_targetversion(downgrade.target);
+  if (state.diverged) response.add_errors(make_error_code(Errc::kDiverged).message());
   if (!state.has_leader()) response.add_errors(make_error_code(Errc::kNoLeader).message());
   for (const Alarm& alarm : facts->alarms.active())
     response.add_errors(fmt::format("memberID:{} alarm:{}", alarm.member_id,
