@@ -9,6 +9,7 @@
 #include "go_text.h"
 #include "interruption.h"
 #include "kv_requests.h"
+#include "printed_command.h"
 #include "put_load.h"
 #include "resident_memory.h"
 #include "session.h"
@@ -45,7 +46,7 @@ std::string seconds_text(double seconds) {
 }
 
 /// The keys of a check are removed after it, so there must be no others below its prefix.
-Outcome<> must_be_empty(client::Client& client, const std::string& prefix) {
+Outcome<> must_be_empty(const Session& session, client::Client& client, const std::string& prefix) {
   pb::RangeRequest request;
   request.set_key(prefix.empty() ? std::string(1, '\0') : prefix);
   request.set_range_end(prefix_end(prefix));
@@ -53,7 +54,7 @@ Outcome<> must_be_empty(client::Client& client, const std::string& prefix) {
   const auto found = client.range(request, {.timeout = kLongestStep});
   if (!found) return failed(found.error());
   if (found->kvs().empty()) return {};
-  return fail(kInvalidInput, "prefix " + go_quote(prefix) + " has keys. Delete with 'etcdctl del --prefix " + prefix + "' first");
+  return fail(kInvalidInput, "prefix " + go_quote(prefix) + " has keys. Delete with `" + printed_command(session).word("del").word("--prefix").word("--").word(prefix).text() + "` first");
 }
 
 /// Removes the keys, and compacts and defragments if the flags say so.
@@ -111,7 +112,7 @@ Outcome<> run_perf(Session& session) {
   const auto client = session.client();
   if (!client) return std::unexpected(client.error());
   const std::string& prefix = session.flags.text("prefix");
-  if (auto empty = must_be_empty(**client, prefix); !empty) return empty;
+  if (auto empty = must_be_empty(session, **client, prefix); !empty) return empty;
 
   const Interruption interruption;
   const auto result = run_load(**client,
@@ -156,7 +157,7 @@ Outcome<> run_datascale(Session& session) {
   const auto client = session.client();
   if (!client) return std::unexpected(client.error());
   const std::string& prefix = session.flags.text("prefix");
-  if (auto empty = must_be_empty(**client, prefix); !empty) return empty;
+  if (auto empty = must_be_empty(session, **client, prefix); !empty) return empty;
 
   const std::string& endpoint = (*client)->options().endpoints.front();
   const auto before = memory_of(session, endpoint, "before");

@@ -1,9 +1,10 @@
 #include "cluster_report.h"
 
 #include <algorithm>
-#include <set>
+#include <cstdlib>
 #include <utility>
 
+#include <etcdpp/base/bytes.h>
 #include <etcdpp/base/human_bytes.h>
 
 #include "go_text.h"
@@ -13,141 +14,42 @@ namespace {
 
 namespace pb = etcdserverpb;
 
-/// A follower that is further behind than this may soon need the whole database.
-constexpr std::uint64_t kFarBehind = 5000;
-/// The part of the quota from which on the operator should act.
-constexpr double kNearlyFull = 0.8;
-/// Free space within a database is worth a defragmentation above this size, if it is more than half.
-constexpr std::int64_t kWorthDefragmentation = 256 << 20;
+/// Members that must be equal, by what they have.
+using MembersByValue = std::map<std::int64_t, std::vector<std::uint64_t>>;
 
-std::string name_of(const MemberAnswer& answer) { return answer.member.name().empty() ? "Member " + hex(answer.member.id()) : answer.member.name(); }
-
-/// Collects the problems of one report.
-class Doctor {
- public:
-  explicit Doctor(const ClusterReport& report) : report_(report) {}
-
-  std::vector<Problem> examine() {
-    look_at_majority();
-    look_at_alarms();
-    for (const MemberAnswer& answer : report_.members) {
-      if (answer.status) look_at(answer, *answer.status);
-      else look_at_silence(answer);
-    }
-    look_at_versions();
-    return std::move(problems_);
+void count_votes(const MembersByValue& groups, std::size_t majority, Dissent& dissent) {
+  if (groups.size() < 2) return;
+  const auto winner = std::ranges::max_element(groups, {}, [](const auto& group) { return group.second.size(); });
+  if (winner->second.size() < majority) {
+    dissent.undecided = true;
+    return;
   }
-
- private:
-  void add(std::string what, std::vector<std::string> commands = {}) { problems_.push_back({std::move(what), std::move(commands)}); }
-
-  void look_at_majority() {
-    std::size_t voters = 0, serving = 0;
-    bool led = false;
-    for (const MemberAnswer& answer : report_.members) {
-      if (answer.member.islearner()) continue;
-      ++voters;
-      serving += answer.status.has_value();
-      led = led || (answer.status && answer.status->leader() != 0);
-      if (answer.status) newest_ = std::max(newest_, answer.status->raftindex());
-    }
-    const std::size_t needed = voters / 2 + 1;
-    if (serving < needed && std::ranges::any_of(report_.members, &MemberAnswer::hidden)) {
-      if (!led) add("The cluster has no leader, so nobody can write. Check whether a majority of the members runs.");
-    } else if (serving < needed) {
-      add("The cluster has no majority: " + std::to_string(serving) + " of " + std::to_string(voters) + " voting members answer, and " + std::to_string(needed) +
-          " are needed. Nobody can write. Start the other members again. If their data are lost, stop all members, and make a new cluster from the data directories that are left.",
-          {"etcdppctl recover DIRECTORY..."});
-    } else if (!led) {
-      add("The cluster has no leader, although enough members answer. An election takes a second or two; if there is no leader afterwards, look at the logs for "
-          "messages about peers that cannot be reached.");
-    }
-    majority_ = serving >= needed;
-    spare_ = majority_ ? serving - needed : 0;
-  }
-
-  std::ptrdiff_t namesakes(const MemberAnswer& answer) const {
-    return std::ranges::count(report_.members, answer.member.name(), [](const MemberAnswer& other) { return other.member.name(); });
-  }
-
-  void look_at_alarms() {
-    for (const pb::AlarmMember& alarm : report_.alarms) {
-      const auto member = std::ranges::find(report_.members, alarm.memberid(), [](const MemberAnswer& answer) { return answer.member.id(); });
-      const std::string name = member == report_.members.end() ? "Member " + hex(alarm.memberid()) : name_of(*member);
-      if (alarm.alarm() == pb::NOSPACE && member != report_.members.end() && has_full_disk(*member)) {
-        add("The disk of " + name + " is full, so the whole cluster refuses writes. Free space there first. Then clear the alarm.", {"etcdppctl make-room"});
-      } else if (alarm.alarm() == pb::NOSPACE) {
-        add(name + " has no space left, so the whole cluster refuses writes. Old revisions take space that can be given back.",
-            {"etcdppctl make-room"});
-      } else if (alarm.alarm() == pb::CORRUPT && member == report_.members.end()) {
-        add("The alarm CORRUPT names no present member, and the cluster refuses writes. Compare the hashes. If they are equal, clear the alarm.",
-            {"etcdppctl endpoint hashkv --cluster", "etcdppctl alarm disarm"});
-      } else if (alarm.alarm() == pb::CORRUPT) {
-        add("The keys of " + name + " differ from those of the others, so the cluster refuses writes. Compare the hashes, and replace the member that is wrong.",
-            {"etcdppctl endpoint hashkv --cluster", "etcdppctl member remove " + hex(alarm.memberid()), "etcdppctl alarm disarm"});
-      }
-    }
-  }
-
-  void look_at_silence(const MemberAnswer& answer) {
-    const std::string id = hex(answer.member.id());
-    if (answer.member.name().empty()) {
-      return add("Member " + id + " was added, but has never started. Start it with the settings that `member add` has printed, or remove it.", {"etcdppctl member remove " + id});
-    }
-    if (answer.hidden) return add(name_of(answer) + " cannot be checked: at " + answer.endpoint + ", " + answer.error + ". Give each member its own --advertise-client-urls.");
-    std::string what = name_of(answer) + " does not answer" + (answer.endpoint.empty() ? "" : " at " + answer.endpoint) + ": " + answer.error + ".";
-    // Without a majority, nobody can replace it.
-    if (!majority_) return add(std::move(what));
-    if (!answer.member.islearner())
-      what += spare_ == 0 ? " If one more member fails, nobody can write." : " The cluster can lose " + std::to_string(spare_) + " more.";
-    add(what + " Start it again. If its data are lost, replace it.", {"etcdppctl member replace " + (namesakes(answer) > 1 ? id : answer.member.name())});
-  }
-
-  void look_at(const MemberAnswer& answer, const pb::StatusResponse& status) {
-    const std::string name = name_of(answer);
-    const auto quota = static_cast<double>(status.dbsizequota());
-    if (quota > 0 && static_cast<double>(status.dbsize()) > kNearlyFull * quota) {
-      add("The database of " + name + " has " + size_text(status.dbsize()) + " of " + size_text(status.dbsizequota()) + ". At the limit, the cluster refuses writes.",
-          {"etcdppctl make-room"});
-    } else if (status.dbsize() > kWorthDefragmentation && status.dbsizeinuse() < status.dbsize() / 2) {
-      add("More than half of the database of " + name + " is free space (" + size_text(status.dbsize() - status.dbsizeinuse()) + ").", {"etcdppctl defrag --endpoints " + answer.endpoint});
-    }
-    const std::uint64_t behind = newest_ > status.raftappliedindex() ? newest_ - status.raftappliedindex() : 0;
-    if (behind > kFarBehind) add(name + " is " + std::to_string(behind) + " entries behind. Look at its disk and its network.");
-    if (status.islearner() && behind < kFarBehind / 10)
-      add(name + " is a learner and has caught up. It votes when it is promoted.", {"etcdppctl member promote " + hex(answer.member.id())});
-  }
-
-  void look_at_versions() {
-    std::set<std::string> versions;
-    for (const MemberAnswer& answer : report_.members) {
-      if (!answer.status) continue;
-      versions.insert(answer.status->version());
-      if (answer.status->downgradeinfo().enabled() && !std::exchange(told_of_downgrade_, true))
-        add("The cluster is prepared for members of version " + answer.status->downgradeinfo().targetversion() + ". If you do not want to replace members by older ones, cancel that.",
-            {"etcdppctl downgrade cancel"});
-    }
-    if (versions.size() < 2) return;
-    std::string all;
-    for (const std::string& version : versions) all += (all.empty() ? "" : ", ") + version;
-    add("The members have different versions: " + all + ". That is allowed while you replace one after the other.");
-  }
-
-  const ClusterReport& report_;
-  std::vector<Problem> problems_;
-  std::uint64_t newest_ = 0;
-  bool majority_ = false;
-  std::size_t spare_ = 0;
-  bool told_of_downgrade_ = false;
-};
+  for (const auto& [value, ids] : groups)
+    if (value != winner->first) dissent.outvoted.insert(dissent.outvoted.end(), ids.begin(), ids.end());
+}
 
 }  // namespace
 
 std::string MemberAnswer::role() const {
   if (hidden) return "unknown";
-  if (!status) return member.name().empty() ? "not started" : "no answer";
+  if (!status) return member.name().empty() && member.id() != 0 ? "not started" : "no answer";
+  if (diverged()) return "diverged";
   if (status->islearner()) return "learner";
+  if (status->leader() == 0) return "no leader";
   return status->leader() == member.id() ? "leader" : "follower";
+}
+
+std::string MemberAnswer::title() const {
+  if (member.id() == 0) return endpoint;
+  return member.name().empty() ? "Member " + hex(member.id()) : member.name();
+}
+
+bool MemberAnswer::diverged() const {
+  return page.diverged || (status && std::ranges::any_of(status->errors(), [](const std::string& text) { return text.contains(kDivergedError); }));
+}
+
+bool MemberAnswer::serves() const {
+  return status && !member.islearner() && status->leader() != 0 && !diverged() && read_error.value_or("").empty();
 }
 
 std::string size_text(std::int64_t bytes) { return base::human_bytes(static_cast<std::uint64_t>(std::max<std::int64_t>(bytes, 0))); }
@@ -156,15 +58,40 @@ bool has_full_disk(const MemberAnswer& answer) {
   return answer.status && static_cast<double>(answer.status->dbsize()) < kNearlyFull * static_cast<double>(answer.status->dbsizequota());
 }
 
+std::int64_t size_of_learner(const MemberAnswer& answer, const pb::StatusResponse& status) {
+  return answer.page.program == "etcd" ? status.dbsize() : status.dbsizeinuse();
+}
+
+std::optional<pb::AlarmMember> alarm_in(const std::string& error) {
+  pb::AlarmMember alarm;
+  if (error.contains("alarm:NOSPACE")) alarm.set_alarm(pb::NOSPACE);
+  else if (error.contains("alarm:CORRUPT")) alarm.set_alarm(pb::CORRUPT);
+  else return std::nullopt;
+  constexpr std::string_view kId = "memberID:";
+  if (error.starts_with(kId)) alarm.set_memberid(std::strtoull(error.c_str() + kId.size(), nullptr, 10));
+  return alarm;
+}
+
+std::vector<MemberAnswer> ClusterReport::lines() const {
+  if (!members.empty()) return members;
+  std::vector<MemberAnswer> lines;
+  for (const EndpointAnswer& answer : given) {
+    lines.push_back({.member = {}, .endpoint = answer.endpoint, .status = answer.status, .error = answer.error, .took = answer.took});
+    if (answer.status) lines.back().member.set_id(answer.status->header().member_id());
+  }
+  return lines;
+}
+
 std::vector<std::vector<std::string>> ClusterReport::rows() const {
   std::vector<std::vector<std::string>> rows;
-  for (const MemberAnswer& answer : members) {
-    std::vector<std::string> row{answer.member.name(), hex(answer.member.id()), answer.endpoint, answer.role()};
+  for (const MemberAnswer& answer : lines()) {
+    std::vector<std::string> row{members.empty() ? "-" : base::printable(answer.member.name()), answer.member.id() == 0 ? "-" : hex(answer.member.id()),
+                                 base::printable(answer.endpoint), answer.role()};
     if (answer.status) {
       const pb::StatusResponse& status = *answer.status;
       const auto milliseconds = std::chrono::duration_cast<std::chrono::milliseconds>(answer.took);
-      row.insert(row.end(), {status.version(), size_text(status.dbsize()), size_text(status.dbsizeinuse()), std::to_string(status.raftappliedindex()),
-                             go_duration(std::max(milliseconds, std::chrono::milliseconds(1)))});
+      row.insert(row.end(), {base::printable(status.version()), size_text(status.dbsize()), size_text(status.dbsizeinuse()), std::to_string(status.raftappliedindex()),
+                             go_duration(std::max(milliseconds, std::chrono::milliseconds(1))), answer.page.program.empty() ? "unknown" : answer.page.program});
     }
     row.resize(kReportHeadings.size(), "-");
     rows.push_back(std::move(row));
@@ -172,14 +99,78 @@ std::vector<std::vector<std::string>> ClusterReport::rows() const {
   return rows;
 }
 
-std::vector<Problem> ClusterReport::problems() const { return Doctor(*this).examine(); }
+const MemberAnswer* ClusterReport::find(std::uint64_t id) const {
+  const auto found = std::ranges::find(members, id, [](const MemberAnswer& answer) { return answer.member.id(); });
+  return found == members.end() ? nullptr : &*found;
+}
+
+std::size_t ClusterReport::voters() const {
+  return static_cast<std::size_t>(std::ranges::count_if(members, [](const MemberAnswer& answer) { return !answer.member.islearner(); }));
+}
+
+std::size_t ClusterReport::answering_voters(std::uint64_t left_out) const {
+  return static_cast<std::size_t>(std::ranges::count_if(members, [left_out](const MemberAnswer& answer) {
+    return answer.status && !answer.member.islearner() && answer.member.id() != left_out;
+  }));
+}
+
+std::uint64_t ClusterReport::leader() const {
+  const pb::StatusResponse* newest = nullptr;
+  for (const MemberAnswer& answer : members)
+    if (answer.status && answer.status->leader() != 0 && (!newest || answer.status->raftterm() > newest->raftterm())) newest = &*answer.status;
+  return newest ? newest->leader() : 0;
+}
+
+Dissent ClusterReport::dissent() const {
+  std::map<std::int64_t, MembersByValue> hashes;      // by the compact revision
+  std::map<std::uint64_t, MembersByValue> revisions;  // by the applied index
+  for (const MemberAnswer& answer : members) {
+    if (answer.hash) hashes[answer.hash->compact_revision()][answer.hash->hash()].push_back(answer.member.id());
+    if (answer.status && answer.steady) revisions[answer.status->raftappliedindex()][answer.status->header().revision()].push_back(answer.member.id());
+  }
+  Dissent dissent;
+  for (const auto& [compacted, groups] : hashes) count_votes(groups, voters() / 2 + 1, dissent);
+  for (const auto& [index, groups] : revisions) count_votes(groups, members.size() / 2 + 1, dissent);
+  return dissent;
+}
+
+bool ClusterReport::unsettled() const {
+  for (const MemberAnswer& one : members) {
+    for (const MemberAnswer& other : members) {
+      if (!one.status || !other.status) continue;
+      if (one.status->leader() != other.status->leader()) return true;
+      if (one.known_members && other.known_members && one.known_members != other.known_members) return true;
+      if (one.status->raftappliedindex() == other.status->raftappliedindex() && one.status->header().revision() != other.status->header().revision()) return true;
+    }
+  }
+  const Dissent found = dissent();
+  return found.undecided || !found.outvoted.empty();
+}
+
+std::vector<std::string> ClusterReport::serving_endpoints(std::uint64_t left_out) const {
+  std::vector<std::string> endpoints;
+  for (const MemberAnswer& answer : members)
+    if (answer.serves() && answer.member.id() != left_out) endpoints.insert(answer.member.id() == leader() ? endpoints.begin() : endpoints.end(), answer.endpoint);
+  return endpoints;
+}
+
+base::ShellCommand ClusterReport::command(std::uint64_t left_out) const {
+  // A client passes over an endpoint that does not answer, but not over one that refuses.
+  const bool fit = std::ranges::all_of(given, [&](const EndpointAnswer& answer) {
+    if (!answer.status) return true;
+    const MemberAnswer* const member = find(answer.status->header().member_id());
+    return answer.status->header().cluster_id() == cluster_id && member && member->serves() && member->member.id() != left_out;
+  });
+  return command_at(fit ? std::vector<std::string>() : serving_endpoints(left_out));
+}
 
 std::string problems_text(const ClusterReport& report) {
-  const std::vector<Problem> problems = report.problems();
-  if (problems.empty()) return "\nThe cluster is well.\n";
   std::string text;
+  for (const std::string& note : report.notes) text += "\n" + base::printable(note) + "\n";
+  const std::vector<Problem> problems = report.problems();
+  if (problems.empty()) return text + "\nThe cluster is well.\n";
   for (std::size_t i = 0; i < problems.size(); ++i) {
-    text += "\n" + std::to_string(i + 1) + ". " + problems[i].what + "\n";
+    text += "\n" + std::to_string(i + 1) + ". " + base::printable(problems[i].what) + "\n";
     for (const std::string& command : problems[i].commands) text += "     " + command + "\n";
   }
   return text;

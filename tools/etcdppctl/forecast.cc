@@ -102,6 +102,8 @@ Outcome<Forecast> forecast_without(const ClusterReport& report, std::uint64_t me
   if (leaving == report.members.end()) return refused("member not found");
   const std::string name = leaving->member.name().empty() ? "" : " (" + base::printable(leaving->member.name()) + ")";
   std::string what = "This would remove member " + hex(member) + name + " for good. ";
+  if (const auto standstill = report.standstill())
+    return Forecast{.what = what + "But the cluster cannot change its members now. " + standstill->what};
   if (leaving->member.islearner()) return Forecast{.what = what + "It is a learner, so the cluster can write as before."};
   std::int64_t voters = 0, answering = 0;
   for (const MemberAnswer& answer : report.members) {
@@ -120,7 +122,7 @@ Outcome<Forecast> forecast_without(const ClusterReport& report, std::uint64_t me
 }
 
 Outcome<Forecast> forecast_removal(Session& session, std::uint64_t member) {
-  const auto report = ClusterSurvey(session).ask(session.short_call());
+  const auto report = survey_members(session);
   if (!report) return std::unexpected(report.error());
   return forecast_without(*report, member);
 }

@@ -129,17 +129,18 @@ class JsonPrinter final : public Printer {
   }
 
   Outcome<> cluster(const ClusterReport& report) override {
-    const std::string members = array(report.members, [](const MemberAnswer& answer) {
+    const std::string members = array(report.lines(), [](const MemberAnswer& answer) {
       Object member;
       member.text("name", answer.member.name()).text("id", ctl::hex(answer.member.id())).text("endpoint", answer.endpoint).text("role", answer.role());
       if (answer.status) member.raw("status", message_json(*answer.status));
       else member.text("error", answer.error);
+      if (!answer.page.program.empty()) member.text("program", answer.page.program);
       return member.str();
     });
     const std::string problems = array(report.problems(), [](const Problem& problem) {
       return Object().text("what", problem.what).raw("commands", array(problem.commands, json_quote)).str();
     });
-    return line(Object().text("cluster", ctl::hex(report.cluster_id)).raw("members", members).raw("problems", problems).str());
+    return line(Object().text("cluster", ctl::hex(report.cluster_id)).raw("members", members).raw("problems", problems).raw("notes", array(report.notes, json_quote)).str());
   }
 
   Outcome<> recovery(const RecoverReport& report) override {

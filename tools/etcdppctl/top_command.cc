@@ -34,7 +34,7 @@ class Sampler {
     if (!cluster) return std::unexpected(cluster.error());
     sample.cluster = std::move(*cluster);
     read_pages(sample);
-    if (prefixes_ > 0) {
+    if (prefixes_ > 0 && !sample.cluster.members.empty()) {
       auto client = session_.client();
       if (!client) return std::unexpected(client.error());
       if (!writes_) writes_ = std::make_unique<WriteCount>(**client);
@@ -72,7 +72,9 @@ Outcome<> print_one_reading(Session& session, Sampler& sampler, milliseconds int
   std::this_thread::sleep_for(interval);
   const auto now = sampler.take();
   if (!now) return std::unexpected(now.error());
-  return session.printer->top(compare_samples(*before, *now));
+  if (auto printed = session.printer->top(compare_samples(*before, *now)); !printed) return printed;
+  if (now->cluster.members.empty()) return fail(kError, "");
+  return {};
 }
 
 /// Shows readings until somebody presses q or a signal comes, and returns that signal or 0.
@@ -89,10 +91,10 @@ int watch_live(Sampler& sampler, milliseconds interval) {
       auto sample = next.get();
       due = std::chrono::steady_clock::now() + interval;
       if (sample) {
-        if (before) text = top_text(compare_samples(*before, *sample));
+        if (before || sample->cluster.members.empty()) text = top_text(compare_samples(before.value_or(*sample), *sample));
         before = std::move(*sample);
       } else {
-        text = "No member answers: " + base::printable(sample.error().message) + "\n\nThis view tries again every " + std::to_string(interval.count()) + " ms.\n";
+        text = base::printable(sample.error().message) + "\n\nThis view tries again every " + std::to_string(interval.count()) + " ms.\n";
       }
     }
     screen.show(text + footer);
@@ -113,10 +115,6 @@ Outcome<> run_top(Session& session) {
   if (interval < kShortestInterval || interval > std::chrono::hours(1)) return fail(kBadArgs, "--interval must be between 200ms and 1h");
   if (flags.integer("prefixes") < 0 || flags.integer("prefixes") > 1000) return fail(kBadArgs, "--prefixes must be between 0 and 1000");
   const bool live = !flags.boolean("once") && format == "simple" && LiveScreen::possible();
-  if (live) {
-    // The warnings of the client would destroy the picture, which has the same facts.
-    if (auto done = session.silence_warnings(); !done) return done;
-  }
   Sampler sampler(session, static_cast<std::size_t>(flags.integer("prefixes")));
   if (!live) return print_one_reading(session, sampler, interval);
   if (const int signal = watch_live(sampler, interval); signal != 0) std::raise(signal);
@@ -137,7 +135,7 @@ Command top_command() {
                      "SLOW/S    reads and writes that took longer than 128 ms (members of 3.7 or newer)\n"
                      "LOG SYNC  mean time in which the disk has stored new entries\n\n"
                      "SLOWEST REQUESTS are the five kinds of requests with the longest mean time in the last interval.\n\n"
-                     "What it costs: in each interval, each member answers one Status call and sends its page /metrics (about 300 kB).\n"
+                     "What it costs: in each interval, each member tells its status and the members, and sends its page /metrics (about 300 kB).\n"
                      "One member also sends every key and value that is written, for the prefixes; --prefixes 0 leaves that out. Nothing is\n"
                      "written.",
           .examples = "$ etcdppctl top\n$ etcdppctl top --interval 10s --prefixes 0\n$ etcdppctl top -w json | jq '.members[] | {name, behind}'",

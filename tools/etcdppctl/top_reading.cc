@@ -41,6 +41,16 @@ void add_requests(TopReading& reading, const std::string& member, const MemberLo
   }
 }
 
+/// One note for each sentence, because the live view cuts long lines.
+void add_sentences(std::vector<std::string>& notes, const Problem& problem) {
+  for (std::string_view rest = problem.what; !rest.empty();) {
+    const std::size_t end = std::min(rest.find(". "), rest.size() - 1) + 1;
+    notes.emplace_back(rest.substr(0, end));
+    rest.remove_prefix(std::min(end + 1, rest.size()));
+  }
+  for (const std::string& command : problem.commands) notes.push_back("  " + command);
+}
+
 std::int64_t newest_revision(const ClusterReport& cluster) {
   std::int64_t revision = 0;
   for (const MemberAnswer& answer : cluster.members)
@@ -80,14 +90,15 @@ TopReading compare_samples(const TopSample& before, const TopSample& now) {
                      .revision = newest_revision(now.cluster),
                      .seconds = std::chrono::duration<double>(now.when - before.when).count(),
                      .notes = now.notes};
-  if (reading.seconds > 0) reading.revisions = std::max(0.0, static_cast<double>(reading.revision - newest_revision(before.cluster)) / reading.seconds);
+  if (reading.seconds > 0 && newest_revision(before.cluster) > 0) reading.revisions = std::max(0.0, static_cast<double>(reading.revision - newest_revision(before.cluster)) / reading.seconds);
   std::uint64_t newest = 0;
   for (const MemberAnswer& answer : now.cluster.members)
     if (answer.status) newest = std::max(newest, answer.status->raftindex());
   std::set<std::string> troubles;
-  for (const MemberAnswer& answer : now.cluster.members) {
+  if (const auto standstill = now.cluster.standstill()) add_sentences(reading.notes, *standstill);
+  for (const MemberAnswer& answer : now.cluster.lines()) {
     const std::uint64_t id = answer.member.id();
-    TopMember member{.name = answer.member.name().empty() ? hex(id) : answer.member.name(), .id = id, .role = answer.role(), .error = answer.error};
+    TopMember member{.name = id == 0 ? answer.endpoint : answer.member.name().empty() ? hex(id) : answer.member.name(), .id = id, .role = answer.role(), .error = answer.error};
     if (answer.status) {
       member.answers = true;
       member.behind = newest - std::min(newest, answer.status->raftappliedindex());
@@ -113,6 +124,7 @@ TopReading compare_samples(const TopSample& before, const TopSample& now) {
 
 std::string top_text(const TopReading& reading) {
   std::string text = "Cluster " + hex(reading.cluster_id) + ", revision " + std::to_string(reading.revision) + ", " + rate_text(reading.revisions) + " new revisions per second\n\n";
+  if (reading.cluster_id == 0) text.clear();
   std::vector<std::vector<std::string>> rows;
   for (const TopMember& member : reading.members) rows.push_back(row_of(member));
   text += text_columns({"NAME", "ROLE", "BEHIND", "DB SIZE", "IN USE", "REQUESTS/S", "FAILED/S", "SLOW/S", "LOG SYNC"}, rows);
