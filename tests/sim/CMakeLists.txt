@@ -3,7 +3,7 @@ add_executable(etcdpp_sim
   checkers/acknowledged.cc checkers/buckets.cc checkers/hashes.cc checkers/leases.cc checkers/log.cc checkers/membership.cc checkers/order.cc
   checkers/queues.cc checkers/reads.cc checkers/state.cc checkers/state_sums.cc checkers/watches.cc
   clients.cc cluster.cc disk.cc durable_log.cc faults.cc machine.cc main.cc members_by_log.cc model.cc network.cc operator.cc reduction.cc replay.cc simulation.cc snapshot_port.cc system_calls.cc tuning.cc
-  watchers.cc failover.cc process_ends.cc)
+  watchers.cc failover.cc process_ends.cc member_settings.cc state_watches.cc)
 target_link_libraries(etcdpp_sim PRIVATE etcdpp_options etcdpp_server_with_bugs etcdpp_raft_with_bugs etcdpp_test_support etcdpp::server fmt::fmt ${CMAKE_DL_LIBS})
 # LMDB must use the system calls that system_calls.cc defines.
 set_target_properties(etcdpp_sim PROPERTIES ENABLE_EXPORTS ON RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin" UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 4)
@@ -14,6 +14,9 @@ add_test(NAME sim COMMAND etcdpp_sim --seeds 200 WORKING_DIRECTORY "${CMAKE_SOUR
 add_test(NAME sim_cluster COMMAND etcdpp_sim --cluster --seeds 60 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 add_test(NAME sim_failover COMMAND etcdpp_sim --failover --seeds 1 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 set_tests_properties(sim sim_cluster sim_failover PROPERTIES LABELS sim TIMEOUT 600)
+add_test(NAME sim_settings COMMAND etcdpp_sim --different-settings --seeds 15 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+add_test(NAME sim_settings_finds_local-setting-in-sum COMMAND etcdpp_sim --different-settings --seeds 30 --bug local-setting-in-sum WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+set_tests_properties(sim_settings sim_settings_finds_local-setting-in-sum PROPERTIES LABELS sim TIMEOUT 600)
 # Known bugs that the runs must find. Some need a rare order of events, so the search begins shortly before a run that finds them.
 function(etcdpp_add_known_bug bug first)
   add_test(NAME sim_cluster_finds_${bug} COMMAND etcdpp_sim --cluster --from ${first} --seeds 30 --bug ${bug} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")

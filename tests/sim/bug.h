@@ -28,7 +28,7 @@ struct NamedBug {
   raft::ClassicBug in_raft = raft::ClassicBug::kNoBug;
 };
 
-inline constexpr std::array<NamedBug, 14> kNamedBugs = {{
+inline constexpr std::array<NamedBug, 15> kNamedBugs = {{
     {"unsynced-log", Bug::kUnsyncedLog},
     {"unsynced-database", Bug::kUnsyncedDatabase},
     {"unsynced-names", Bug::kUnsyncedNames},
@@ -41,6 +41,7 @@ inline constexpr std::array<NamedBug, 14> kNamedBugs = {{
     {"revocation-in-any-term", {}, server::KnownBug::kRevocationInAnyTerm},
     {"older-marker", {}, server::KnownBug::kOlderMarker},
     {"old-conf-state", {}, server::KnownBug::kOldConfState},
+    {"local-setting-in-sum", {}, server::KnownBug::kLocalSettingInSum},
     {"vote-before-durable", {}, {}, raft::ClassicBug::kVoteRequestBeforeDurable},
     {"apply-before-durable", {}, {}, raft::ClassicBug::kApplyBeforeDurable},
 }};

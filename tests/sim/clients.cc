@@ -238,6 +238,7 @@ void Clients::answered(std::size_t number, const base::Result<server::ResponseMe
   if (write.field == RequestField::kLeaseGrant) {
     etcdserverpb::LeaseGrantResponse grant;
     grant.ParseFromString(write.response);
+    write.shortest_lease = member_->lessor()->min_ttl_seconds();
     history_.promise(grant.id(), {write.asked_at, grant.ttl()});
   }
   if (write.field == RequestField::kCompaction) {

@@ -8,7 +8,9 @@
 #include <numeric>
 
 #include "checkers/checkers.h"
+#include "member_settings.h"
 #include "replay.h"
+#include "state_watches.h"
 
 namespace etcdpp::sim {
 
@@ -39,6 +41,7 @@ Cluster::Cluster(const Options& options)
   tuning_.machines = std::min(tuning_.machines, options.reduction.machines);
   tuning_.requests = world_.requests_left = std::min(tuning_.requests, options.reduction.requests);
   world_.history.most_drift_ppm = tuning_.most_drift_ppm;
+  world_.history.settings_differ = options.different_settings;
   world_.network.set_weather(tuning_.weather);
   for (std::size_t i = 1; i <= tuning_.machines; ++i) initial_cluster_ += fmt::format("{}m{}=http://m{}:2380", i == 1 ? "" : ",", i, i);
   for (std::size_t i = 0; i < tuning_.machines; ++i) build({});
@@ -174,6 +177,7 @@ Outcome Cluster::run() {
     over = std::max(over, fault.at + fault.lasts);
   }
   for (const auto& machine : machines_) machine->switch_on();
+  watch_states(world_, machines_);
   static_cast<void>(pass(over + milliseconds(1), [] { return false; }));
   if (world_.violations.empty()) settle();
   if (world_.violations.empty()) check();
@@ -224,8 +228,9 @@ std::string Cluster::silent(MachineSet machines, base::Instant since) {
 
 void Cluster::demand_service(MachineSet machines) {
   const base::Instant healed = world_.agenda.now();
-  if (pass(kServiceReturns, [&] { return silent(machines, healed).empty(); }) || !world_.violations.empty()) return;
-  world_.violate(fmt::format("{} s after the last fault that concerned them, these members still serve nobody:{}", kServiceReturns.count(), silent(machines, healed)));
+  const seconds patience = options_.different_settings ? kServiceReturns * (kLongestElection / seconds(1)) : kServiceReturns;
+  if (pass(patience, [&] { return silent(machines, healed).empty(); }) || !world_.violations.empty()) return;
+  world_.violate(fmt::format("{} s after the last fault that concerned them, these members still serve nobody:{}", patience.count(), silent(machines, healed)));
 }
 
 void Cluster::settle() {
@@ -260,7 +265,7 @@ void Cluster::settle() {
   each(~members, [&](Machine& machine) { machine.send_watchers_to(first, true); });
   // … every lease runs out…
   const base::Instant quiet = world_.agenda.now();
-  world_.history.shortest_lease = first.member().lessor()->min_ttl_seconds();
+  world_.history.shortest_lease = options_.different_settings ? kLongestShortestLease : first.member().lessor()->min_ttl_seconds();
   if (!pass(seconds(90), [&] { return first.member().lessor()->leases().empty(); })) {
     if (world_.violations.empty()) world_.violate("a lease has not ended long after its time");
     return;

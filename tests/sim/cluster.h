@@ -34,6 +34,8 @@ class Cluster {
     Reduction reduction{};
     /// See FirstInstallation.
     std::optional<std::uint64_t> power_loss_in_installation{};
+    /// Each member gets settings of its own at each start (member_settings.h).
+    bool different_settings = false;
   };
   explicit Cluster(const Options& options);
   ~Cluster();

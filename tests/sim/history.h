@@ -29,6 +29,7 @@ struct Write {
   std::int64_t acknowledged_before = 0;  ///< The highest revision in any answer before this request.
   std::error_code error;
   std::string response;
+  std::int64_t shortest_lease = 0;  ///< Of the member that has answered.
 };
 
 /// A read that was answered.
@@ -107,6 +108,8 @@ struct History {
   std::int64_t newest_lease = 0;
   /// The members grant no lease for less than this number of seconds.
   std::int64_t shortest_lease = 0;
+  /// Each member has settings of its own (member_settings.h). `shortest_lease` is then the longest one that any of them can have.
+  bool settings_differ = false;
   std::int64_t highest_revision = 1;
   std::int64_t highest_compaction = -1;
   /// The highest index that the member had applied when it last ended.

@@ -9,6 +9,7 @@
 #include <errc.h>
 
 #include "checkers/checkers.h"
+#include "member_settings.h"
 #include "printed_log.h"
 
 namespace etcdpp::sim {
@@ -77,7 +78,12 @@ void Machine::every(base::Duration shortest, base::Duration longest, std::move_o
 }
 
 void Machine::switch_on() {
-  every(kHeartbeat, kHeartbeat, [this] { tick(); });
+  const base::Duration beat = world_.history.settings_differ ? kShortestHeartbeat : kHeartbeat;
+  every(beat, beat, [this, beat, since = base::Duration{}]() mutable {
+    if ((since += beat) < config_.heartbeat_interval) return;
+    since = {};
+    tick();
+  });
   every(tuning_.request_interval / 4, tuning_.request_interval * 7 / 4, [this] {
     if (world_.requests_left == 0 || !serving() || !clients_.ask()) return;
     --world_.requests_left;
@@ -93,6 +99,7 @@ void Machine::switch_on() {
 void Machine::start() {
   world_.trace.about(name_);
   ++life_;
+  if (world_.history.settings_differ) choose_settings(random_, config_);
   server::Member::Options options{.config = config_,
                                   .env = disk_,
                                   .clock = clock_,
@@ -115,7 +122,9 @@ void Machine::start() {
   }
   if (!opened) {
     world_.trace.line("does not open");
-    if (!disk_.has_failed()) return world_.violate(name_ + " does not open: " + opened.error().message());
+    // The operator tries again with another --max-learners.
+    const bool bad_setting = world_.history.settings_differ && opened.error().code == server::Errc::kMembershipTooManyLearners;
+    if (!disk_.has_failed() && !bad_setting) return world_.violate(name_ + " does not open: " + opened.error().message());
     return go_down(disk_.is_off() ? End::kPowerLost : End::kKilled, disk_.is_off() ? down_after_loss_ : kRestartPause);
   }
   member_ = std::move(*opened);

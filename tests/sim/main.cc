@@ -24,6 +24,7 @@ constexpr std::string_view kUsage =
     "       etcdpp_sim --installations N [--from S]    the power fails at each disk call of a snapshot's installation, in N seeds for each form of the snapshot\n"
     "       etcdpp_sim --failover [--seeds N] [--from S]    compares the fast failover with the ordinary election, at round trips from 1 to 400 ms\n"
     "  --cluster         runs with clusters of up to seven members, and not with one member\n"
+    "  --different-settings  the same, but each member has settings of its own, and gets others at each start\n"
     "  --seeds N         runs N seeds (200), S, S + K, S + 2K... (1, 1)\n"
     "  --verify-every K  runs every K-th seed twice: both traces must be the same (10; 0: none)\n"
     "  --bug NAME        puts a known bug back, and success is to find it; bug.h has the names\n"
@@ -42,6 +43,7 @@ struct Arguments {
   std::string bug_name;
   sim::Bug bug = sim::Bug::kNone;
   bool shrink = false;
+  bool different_settings = false;
   sim::Reduction reduction{};
 };
 
@@ -67,6 +69,10 @@ Arguments parse(int argc, char** argv) {
     }
     if (name == "--failover") {
       arguments.failover = true;
+      continue;
+    }
+    if (name == "--different-settings") {
+      arguments.cluster = arguments.different_settings = true;
       continue;
     }
     if (++i == argc) refuse(std::string(name) + " needs a value, or is no flag");
@@ -108,14 +114,15 @@ std::string commit() {
 
 sim::Outcome run(const Arguments& arguments, std::uint64_t seed, const std::string& directory) {
   if (!arguments.cluster) return sim::Simulation({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug}).run();
-  return sim::Cluster({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug, .reduction = arguments.reduction}).run();
+  return sim::Cluster({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug, .reduction = arguments.reduction,
+                       .different_settings = arguments.different_settings}).run();
 }
 
 sim::Reduction smaller(const Arguments& arguments, std::uint64_t seed, const std::string& directory) {
   // It must be gone before the next run uses its directory.
   const sim::Reduction whole = sim::Cluster({.seed = seed, .directory = directory}).everything();
   return sim::shrink(whole, [&](const sim::Reduction& reduction) {
-    return !sim::Cluster({.seed = seed, .directory = directory, .bug = arguments.bug, .reduction = reduction}).run().violations.empty();
+    return !sim::Cluster({.seed = seed, .directory = directory, .bug = arguments.bug, .reduction = reduction, .different_settings = arguments.different_settings}).run().violations.empty();
   });
 }
 
@@ -123,6 +130,7 @@ void print_violations(const Arguments& arguments, std::uint64_t seed, const sim:
   std::printf("seed %llu at commit %s:\n", static_cast<unsigned long long>(seed), commit().c_str());
   for (std::size_t i = 0; i < outcome.violations.size() && i < 5; ++i) std::printf("  %s\n", outcome.violations[i].c_str());
   std::string flags = (arguments.cluster ? " --cluster --seed " : " --seed ") + std::to_string(seed) + reduction.flags();
+  if (arguments.different_settings) flags += " --different-settings";
   if (!arguments.bug_name.empty()) flags += " --bug " + arguments.bug_name;
   std::printf("  see it again: etcdpp_sim%s\n", flags.c_str());
   std::fflush(stdout);

@@ -1,5 +1,8 @@
 #include "members_by_log.h"
 
+#include <string>
+#include <string_view>
+
 #include <etcdpp/raft/conf_change_codec.h>
 
 namespace etcdpp::sim {
@@ -26,7 +29,11 @@ bool MembersByLog::apply(const raft::Entry& entry) {
     if (found != present_.end()) found->second = false;
   } else if (found == present_.end()) {
     const bool learner = change->type == raft::ConfChangeType::kAddLearnerNode;
-    if (!learner || learners().size() < max_learners_) present_[change->node_id] = learner;
+    // An entry may name the limit of the member that has proposed it.
+    constexpr std::string_view kLimit = R"("maxLearners":)";
+    const std::size_t at = change->context.find(kLimit);
+    const std::size_t limit = at == std::string::npos ? max_learners_ : std::stoul(change->context.substr(at + kLimit.size()));
+    if (!learner || learners().size() < limit) present_[change->node_id] = learner;
   }
   return true;
 }

@@ -6,6 +6,8 @@
 
 #include <etcdpp/config/identity.h>
 
+#include <membership_rules.h>
+
 namespace etcdpp::sim {
 
 std::vector<server::MemberRecord> Operator::records() const {
@@ -66,7 +68,9 @@ void Operator::add(base::Random& random) {
   const raft::ConfChangeType type = record.is_learner ? raft::ConfChangeType::kAddLearnerNode : raft::ConfChangeType::kAddNode;
   const server::Joining joining{record.id, through->member().state().cluster_id};
   build_(joining);
-  propose(*through, {.type = type, .node_id = record.id, .context = wal::member_json(record)});
+  // An entry without the limit, as etcd makes it, needs the same --max-learners on all members.
+  const auto limit = static_cast<std::size_t>(through->member().config().max_learners);
+  propose(*through, {.type = type, .node_id = record.id, .context = world_.history.settings_differ ? server::addition_json(record, limit) : wal::member_json(record)});
 }
 
 void Operator::promote(base::Random& random) {

@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "checkers.h"
 
 namespace etcdpp::sim {
@@ -14,7 +16,16 @@ void check_acknowledged(const Replay& replay, const History& history, const Repo
       report(fmt::format("acknowledged: write {} (field {}) was answered and is not in the log", i, static_cast<int>(write.field)));
       continue;
     }
-    const Model::Outcome& wanted = found->second;
+    Model::Outcome wanted = found->second;
+    if (history.settings_differ && write.field == server::RequestField::kLeaseGrant && !wanted.error) {
+      // As in etcd, the member that answers raises the time to its own minimum.
+      etcdserverpb::LeaseGrantRequest request;
+      etcdserverpb::LeaseGrantResponse response;
+      request.ParseFromString(write.request);
+      response.ParseFromString(wanted.response);
+      response.set_ttl(std::max(request.ttl(), write.shortest_lease));
+      wanted.response = response.SerializeAsString();
+    }
     if (write.error != wanted.error) {
       report(fmt::format("acknowledged: write {} was answered \"{}\", the model says \"{}\"", i,
                          write.error ? write.error.message() : "ok", wanted.error ? wanted.error.message() : "ok"));

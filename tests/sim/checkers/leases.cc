@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "../member_settings.h"
 #include "checkers.h"
 
 namespace etcdpp::sim {
@@ -15,7 +16,13 @@ void check_lease_end(const LeaseEnd& end, const History& history, const Report& 
   // A revocation may take effect long after it was asked for, over a restart too.
   const auto revocation = history.revocations.find(end.id);
   if (revocation != history.revocations.end() && revocation->second + std::chrono::seconds(60) >= promise->second.asked_at) return;
-  const base::Duration ttl = std::chrono::seconds(promise->second.ttl_seconds);
+  base::Duration ttl = std::chrono::seconds(promise->second.ttl_seconds);
+  // As in etcd, only the requested time is certain if the leader may have a lower minimum than the member that has answered.
+  for (const Write& write : history.writes) {
+    etcdserverpb::LeaseGrantRequest grant;
+    if (history.settings_differ && write.field == server::RequestField::kLeaseGrant && grant.ParseFromString(write.request) && grant.id() == end.id)
+      ttl = std::min<base::Duration>(ttl, std::chrono::seconds(grant.ttl()));
+  }
   const base::Instant due = promise->second.asked_at + ttl - ttl / 1'000'000 * static_cast<std::int64_t>(history.most_drift_ppm);
   if (end.at < due)
     report(fmt::format("leases: lease {} ended {} ms before the {} s that were promised had passed", end.id,
@@ -35,7 +42,8 @@ void check_late_lease_ends(base::Instant quiet, const History& history, const Re
   }
   for (const LeaseEnd& end : history.lease_ends) {
     const base::Duration ttl = std::chrono::seconds(ttls[end.id]);
-    const base::Duration longest = ttl + ttl / 1'000'000 * static_cast<std::int64_t>(history.most_drift_ppm) + kAllowance;
+    const base::Duration longest = ttl + ttl / 1'000'000 * static_cast<std::int64_t>(history.most_drift_ppm) + kAllowance +
+                                   (history.settings_differ ? kLongestElection : base::Duration{});
     if (end.at > quiet + longest)
       report(fmt::format("leases: lease {} of {} s ended {:.1f} s after the last request", end.id, ttls[end.id],
                          std::chrono::duration<double>(end.at - quiet).count()));
