@@ -6,7 +6,8 @@ set(e2e_scripts etcdppctl_e2e readme_session operator_session many_lists idle_st
   restored_cluster archive_start volumes etcd_by_mistake
   cluster_commands cluster_starts cluster_view leader_changes failover file_commands make_mirror checks discovery corruption
   wal_damage waldump_page waldump_live json_clients backup_page cluster_pages kubernetes_page undelete snapshots recover disasters same_as_etcdctl same_as_etcdutl history interactive top dry_run migrate go_back go_back_page
-  lost_output)
+  lost_output
+  true_status beside_etcd rolling_upgrade)
 if(TARGET etcdppctl AND TARGET etcdppd)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   foreach(script IN LISTS e2e_scripts)
@@ -15,11 +16,11 @@ if(TARGET etcdppctl AND TARGET etcdppd)
       WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
     set_tests_properties(${script} PROPERTIES TIMEOUT 300 LABELS "e2e")
   endforeach()
-  set_tests_properties(json_clients migrate volumes etcd_by_mistake PROPERTIES SKIP_RETURN_CODE 77)
+  set_tests_properties(json_clients migrate volumes etcd_by_mistake beside_etcd rolling_upgrade PROPERTIES SKIP_RETURN_CODE 77)
   # They build the real etcd's programs, as the suites of tests/interop do.
   set_tests_properties(disasters PROPERTIES TIMEOUT 900)
   set_tests_properties(mvccdump_page PROPERTIES ENVIRONMENT "INTEROP_BUILD=${CMAKE_BINARY_DIR}/interop" RESOURCE_LOCK interop TIMEOUT 900 SKIP_RETURN_CODE 77)
-  set_tests_properties(etcd_by_mistake snapshots recover same_as_etcdctl same_as_etcdutl migrate go_back cluster_pages cluster_commands file_commands make_mirror PROPERTIES
+  set_tests_properties(etcd_by_mistake snapshots recover same_as_etcdctl same_as_etcdutl migrate go_back cluster_pages cluster_commands file_commands make_mirror beside_etcd PROPERTIES
     ENVIRONMENT "INTEROP_BUILD=${CMAKE_BINARY_DIR}/interop" RESOURCE_LOCK interop TIMEOUT 900)
 else()
   list(JOIN e2e_scripts ", " left_out)

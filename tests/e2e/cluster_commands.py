@@ -279,7 +279,7 @@ def status_at_a_glance(members):
     code, out, err = members.run(CTL, "status", "-w", "json", endpoints=members.endpoints[:2])
     told = json.loads(out)
     check_equal("one member is lost", (code, [member["role"] for member in told["members"]].count("no answer"), len(told["problems"])), (1, 1, 1))
-    command = "etcdppctl member replace m3"
+    command = f"etcdppctl --endpoints {','.join(members.endpoints[:2])} member replace m3"
     check_equal("the command that replaces it", told["problems"][0]["commands"], [command])
     for output in ("simple", "table"):
         code, out, err = members.run(CTL, "status", "-w", output, endpoints=members.endpoints[:2])

@@ -7,6 +7,7 @@ An operator restores two members from one snapshot and the third one from anothe
 all three form a cluster, and agree on everything but that value.
 """
 
+import http.client
 import os
 import re
 import shutil
@@ -94,6 +95,8 @@ def write_entries(members):
 def comparison_of_results():
     """Without any flag: the same request changes one member in another way than the others."""
     with divided() as members:
+        told = members.report()["problems"]
+        check("status sees the difference before any member does", len(told) == 1 and told[0]["what"].startswith(f"The keys of {WRONG} differ"), told)
         # Members compare what has changed between two of their sums, and they make a sum after each 16 entries.
         write_entries(members)
         code, out, said = members.run(CTL, "txn", stdin=b'value("color") = "red"\n\nput shape round\n\nput other square\n\n')
@@ -108,6 +111,36 @@ def comparison_of_results():
         sound = next(member for member in members.all.values() if member is not wrong)
         wait_until("they count the difference", lambda: metric(sound, "etcdpp_state_mismatches_total") > 0)
         check("they do not blame themselves", metric(sound, "etcdpp_state_diverged") == 0)
+        fails_health_checks(wrong)
+        wrong.end(kill=True)
+        members.restart(WRONG).await_ready()
+        fails_health_checks(members.all[WRONG])
+        way_back(members)
+
+
+def fails_health_checks(member):
+    for path in ("/health", "/health?serializable=true", "/readyz"):
+        connection = http.client.HTTPConnection("127.0.0.1", member.port, timeout=60)
+        connection.request("GET", path)
+        answer = connection.getresponse()
+        text = answer.read().decode()
+        check(f"{path} fails", answer.status == 503 and "the data of this member differ" in text, (answer.status, text))
+    said = member.call("/v3/kv/range", {"key": "YQ=="})
+    check("the member refuses a read", "the data of this member differ" in said.get("message", ""), said)
+
+
+def way_back(members):
+    wait_until("the others have a leader", members.leader)
+    told = members.report()["problems"]
+    if not check("status names the member, and a command", len(told) == 1 and "refuses all clients" in told[0]["what"] and told[0]["commands"], told):
+        return
+    code, said = members.paste(told[0]["commands"][0])
+    if not check("the command replaces it", code == 0, said):
+        return
+    members.all[WRONG].end()
+    shutil.rmtree(members.directory(WRONG))
+    members.restart(WRONG, {"--initial-cluster": re.search(r'ETCD_INITIAL_CLUSTER="(.*)"', said)[1], "--initial-cluster-state": "existing"}).await_ready()
+    wait_until("the cluster is well again", lambda: not members.report()["problems"], detail=members.report)
 
 
 try:

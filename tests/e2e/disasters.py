@@ -139,9 +139,9 @@ def replace(what, members, destroy):
     check(f"{what}: the member refuses to start, and says what to do", not refused.ready and "etcdppctl member replace" in refused.log(), refused.log()[-800:])
     code, out, err = members.run(CTL, "status", "-w", "json", endpoints=others)
     commands = [command for problem in json.loads(out)["problems"] for command in problem["commands"]]
-    if not check_equal(f"{what}: what status recommends", commands, ["etcdppctl member replace m3"]):
+    if not check_equal(f"{what}: what status recommends", commands, [f"etcdppctl --endpoints {','.join(others)} member replace m3"]):
         return
-    command = commands[0].split()[1:]
+    command = commands[0].split()[3:]
     before = members.run(CTL, "member", "list", endpoints=others)[1]
     code, foretold, err = members.run(CTL, *command, "--dry-run", endpoints=others)
     old = next(line.split(",")[0] for line in before.splitlines() if ", m3, " in line)
@@ -194,7 +194,7 @@ def members_lost(*_):
         members.all["m3"].end(kill=True)
         members.all["m2"].end(kill=True)
         _, out, _ = members.run(CTL, "status", "-w", "json", endpoints=members.endpoints[:1])
-        check_equal("without a majority, status recommends to recover", json.loads(out)["problems"][0]["commands"], ["etcdppctl recover DIRECTORY..."])
+        check_equal("without a majority, status recommends to recover", json.loads(out)["problems"][0]["commands"], ["etcdppctl recover --help"])
         keys = members.run(CTL, "get", "", "--prefix", "--keys-only", "--consistency=s", endpoints=members.endpoints[:1])[1].split()
         members.all["m1"].end(kill=True)
         missing = set(load.wait()) - set(keys)
@@ -216,7 +216,7 @@ def make_room(what, free=lambda process: None, **how):
     check(f"{what}: writes are refused", code != 0 and "database space exceeded" in text and len(values) == 10, text)
     wait_until(f"{what}: the alarm is raised", lambda: "NOSPACE" in member.ctl("alarm", "list")[1])
     commands = [problem["commands"] for problem in json.loads(member.ctl("status", "-w", "json")[1].splitlines()[0])["problems"]]
-    check(f"{what}: what status recommends", commands[0] == ["etcdppctl make-room"], commands)
+    check(f"{what}: what status recommends", commands[0] == [f"etcdppctl --endpoints 127.0.0.1:{member.port} make-room"], commands)
     free(member.process)
     code, foretold = member.ctl("make-room", "--dry-run")
     check(f"{what}: a dry run", code == 0 and "nothing has changed" in foretold and "NOSPACE" in member.ctl("alarm", "list")[1], foretold)

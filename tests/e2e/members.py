@@ -76,6 +76,16 @@ class Members:
         done = subprocess.run(command, input=stdin, capture_output=True, env=ENV, timeout=120)
         return done.returncode, done.stdout.decode(errors="replace"), done.stderr.decode(errors="replace")
 
+    def paste(self, command):
+        """Runs a command that a program has printed, in a shell. Returns its exit code and all that it has said."""
+        path = os.path.dirname(self.ctl) + os.pathsep + ENV.get("PATH", "")
+        done = subprocess.run(["sh", "-c", command], capture_output=True, env=ENV | {"PATH": path}, timeout=120)
+        return done.returncode, (done.stdout + done.stderr).decode(errors="replace")
+
+    def report(self, *flags, endpoints=None):
+        """What `etcdppctl status` says, as JSON."""
+        return json.loads(self.run(self.ctl, "status", "-w", "json", *flags, endpoints=endpoints)[1])
+
     def status(self):
         """What `endpoint status` says of each member, as JSON."""
         code, out, _ = self.run(self.ctl, "endpoint", "status", "-w", "json")

@@ -1,0 +1,48 @@
+#!/usr/bin/env python3
+"""In a cluster with a member of etcd, `status` tells the programs apart, and changes of users that fail end nobody.
+
+usage: beside_etcd.py <etcdppctl> <etcdppd>
+"""
+
+import os
+import sys
+
+from etcd_tools import etcd_tools
+from member import Member, check, check_equal, end, wait_until
+from members import Members
+
+CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
+REFUSED = {
+    "auth enable": "root user does not exist",
+    "user delete nobody": "user name not found",
+    "user grant-role nobody none": "user name not found",
+    "user revoke-role nobody none": "user name not found",
+    "role delete none": "role name not found",
+    "role grant-permission none read a": "role name not found",
+    "role revoke-permission none a": "role name not found",
+}
+
+
+class Mixed(Members):
+    """m1 is etcd."""
+
+    def start(self, name, flags, peer_port):
+        server = os.path.join(TOOLS, "etcd") if name == "m1" else self.server
+        flags = {"--name": name} | flags
+        return Member(CTL, server, self.directory(name), flags, peer_port=peer_port, own_peer_url=True, wait=False)
+
+
+TOOLS = etcd_tools()
+if TOOLS is None:
+    print("SKIPPED: etcd cannot be built without Go")
+    sys.exit(77)
+with Mixed(CTL, SERVER) as members:
+    for request, verdict in REFUSED.items():
+        code, _, err = members.run(os.path.join(TOOLS, "etcdctl"), *request.split(), endpoints=members.endpoints[:1])
+        check(f"etcd refuses {request}", code != 0 and verdict in err, err)
+    for name, member in members.all.items():
+        check_equal(f"{name} serves", member.ctl("put", "a", name), (0, "OK\n"))
+    wait_until("the cluster is well", lambda: not members.report()["problems"], detail=members.report)
+    programs = {member["name"]: member["program"] for member in members.report()["members"]}
+    check_equal("the programs", programs, {"m1": "etcd", "m2": "etcdpp", "m3": "etcdpp"})
+end()

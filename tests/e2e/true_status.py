@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+"""What `status` and `top` say of clusters in trouble is true, and the commands that they print run.
+
+usage: true_status.py <etcdppctl> <etcdppd>
+"""
+
+import http.server
+import os
+import sys
+import threading
+
+from member import check, check_equal, end, wait_until
+from members import Members
+
+CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
+# A member that is down costs this time. It is used only where no check needs an answer within it.
+IMPATIENT = "--command-timeout=1s"
+
+
+def stranger_at(port, asked):
+    """A web server that agrees to everything with an empty object, but forbids the streams and messages of raft."""
+
+    class Stranger(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            forbidden = self.path.startswith("/raft")
+            self.send_response(403 if forbidden else 200)
+            self.end_headers()
+            self.wfile.write(b"removed member" if forbidden else b"{}")
+            asked.append(self.path)
+
+        do_POST = do_GET
+
+        def log_message(self, *_):
+            pass
+
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", port), Stranger)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    return server
+
+
+def stranger_ends_nobody(members):
+    members.all["m3"].end()
+    asked = []
+    stranger = stranger_at(members.all["m3"].peer_port, asked)
+    wait_until("the stranger is asked for hashes", lambda: asked.count("/members/hashkv") >= 3, seconds=60)
+    check("and for streams", any(path.startswith("/raft/stream") for path in asked), asked)
+    for name in ("m1", "m2"):
+        check_equal(f"{name} goes on", members.all[name].ctl("put", "a", "b"), (0, "OK\n"))
+    stranger.shutdown()
+    stranger.server_close()
+
+
+def without_majority(members):
+    members.all["m2"].end(kill=True)
+
+    def says(*arguments):
+        code, out, err = members.run(CTL, *arguments)
+        check(f"{arguments[0]} shows no bare timeout", "deadline" not in out + err, out + err)
+        check(f"{arguments[0]} names the way out", "etcdppctl recover --help" in out, out + err)
+        return code, out
+
+    wait_until(
+        "the survivor has no leader", lambda: "leader" not in members.all["m1"].call("/v3/maintenance/status", {})
+    )
+    wait_until("status counts", lambda: "1 of 3 voting members answer" in says("status", IMPATIENT)[1])
+    members.all["m1"].end(kill=True)
+    waiting = members.restart("m1")
+    wait_until("the survivor starts", lambda: "now serving peer/client/metrics" in waiting.log(), seconds=60)
+    for command in (("status", IMPATIENT), ("top", "--interval=200ms")):
+        code, out = says(*command)
+        states = (code, out.count("it accepts connections"), out.count("no process listens"))
+        check(f"{command[0]} shows the state of each endpoint", states == (1, 1, 2), out)
+    check_equal("the way out can be pasted", members.paste("etcdppctl recover --help")[0], 0)
+
+
+def room_with_a_learner(members):
+    _, port, flags = members.add_learner("m2")
+    learner = members.all["m2"] = members.start("m2", flags, port)
+    learner.await_ready()
+    voter = members.all["m1"]
+    wait_until("the cluster is full", lambda: voter.ctl("put", "big", stdin=b"x" * 400_000)[0] != 0, seconds=60)
+    endpoints = [f"127.0.0.1:{member.port}" for member in (learner, voter)]
+    told = members.report(endpoints=endpoints)
+    check_equal("the programs", [member.get("program") for member in told["members"]], ["etcdpp", "etcdpp"])
+    code, said = members.paste(told["problems"][0]["commands"][0])
+    check("the printed command makes room", code == 0 and "m2 is a learner" in said and "is cleared" in said, said)
+    check_equal("writes are accepted", voter.ctl("put", "a", "b"), (0, "OK\n"))
+    wait_until("only the promotion is left", lambda: len(members.report()["problems"]) == 1, detail=members.report)
+    wait_until("it is offered", lambda: "promote" in str(members.report()["problems"]), detail=members.report)
+    code, said = members.paste(members.report(endpoints=endpoints)["problems"][0]["commands"][0])
+    check("the printed promotion passes over the learner's endpoint", code == 0, said)
+
+
+def main():
+    with Members(CTL, SERVER, count=1, flags={"--quota-backend-bytes": 3_000_000}) as small:
+        with Members(CTL, SERVER, flags={"--corrupt-check-time": "200ms"}) as members:
+            told = members.report(endpoints=members.endpoints + small.endpoints)["problems"]
+            check("an endpoint of another cluster", len(told) == 1 and "another cluster" in told[0]["what"], told)
+            stranger_ends_nobody(members)
+            without_majority(members)
+        room_with_a_learner(small)
+    end()
+
+
+main()
