@@ -58,7 +58,7 @@ std::optional<std::string> obstacle_to_changes(const ClusterReport& report) {
 /// Collects the problems of one report.
 class Doctor {
  public:
-  explicit Doctor(const ClusterReport& report) : report_(report), can_change_(!obstacle_to_changes(report)) {
+  explicit Doctor(const ClusterReport& report) : report_(report) {
     for (const MemberAnswer& answer : report_.members)
       if (answer.status) newest_ = std::max(newest_, answer.status->raftindex());
   }
@@ -135,27 +135,39 @@ class Doctor {
         add_room(name +
                  " has no space left, so the whole cluster refuses writes. Old revisions take space that can be given "
                  "back.");
-      } else if (!member) {
-        Commands commands{hash_command()};
-        if (can_change_) commands.push_back(report_.command().word("alarm").word("disarm").text());
-        add("The alarm CORRUPT names no present member, and the cluster refuses writes. Compare the hashes. If they "
-            "are equal, clear the alarm.",
-            std::move(commands));
       } else {
-        Commands commands{hash_command()};
-        // The leader's periodic check believes the leader, so the alarm may name a member whose keys are right.
-        const bool right = !report_.dissent().outvoted.empty() && !has_wrong_keys(report_, *member);
-        if (!right && !obstacle_to_removal(*member)) {
-          commands.push_back(
-              report_.command(alarm.memberid()).word("member").word("remove").word(hex(alarm.memberid())).text());
-          commands.push_back(report_.command(alarm.memberid()).word("alarm").word("disarm").text());
-        }
-        add("The alarm CORRUPT says that the keys of " + name +
-                " differ from those of the others, so the cluster refuses writes. Compare the hashes, and replace the "
-                "member that is wrong.",
-            std::move(commands));
+        look_at_corruption(member, name);
       }
     }
+  }
+
+  /// `member` is null if the alarm names none that is in the cluster.
+  void look_at_corruption(const MemberAnswer* member, const std::string& name) {
+    const std::string what = member ? "The alarm CORRUPT names " + name : "The alarm CORRUPT names no present member";
+    const auto disarm = [this](std::uint64_t left_out) {
+      return report_.command(left_out).word("alarm").word("disarm");
+    };
+    const Dissent dissent = report_.dissent();
+    if (report_.hashes_compared() && dissent.outvoted.empty() && !dissent.undecided)
+      return add(
+          what + ", so the cluster refuses writes. But the keys of all voting members are equal now. Clear the alarm.",
+          disarm(0), obstacle_to_changes(report_));
+    // The leader's periodic check believes the leader, so the alarm may name a member whose keys are right.
+    if (!dissent.outvoted.empty() || dissent.undecided)
+      return add(what +
+                 ", so the cluster refuses writes. Replace the members whose keys are wrong, and run `status` again.");
+    Commands commands{hash_command()};
+    if (member && !obstacle_to_removal(*member)) {
+      commands.push_back(
+          report_.command(member->member.id()).word("member").word("remove").word(hex(member->member.id())).text());
+      commands.push_back(disarm(member->member.id()).text());
+    } else if (!member && !obstacle_to_changes(report_)) {
+      commands.push_back(disarm(0).text());
+    }
+    add(what +
+            ", so the cluster refuses writes. Compare the hashes. Remove the member that is wrong, if any, and clear "
+            "the alarm.",
+        std::move(commands));
   }
 
   void look_at_keys() {
@@ -307,7 +319,6 @@ class Doctor {
   }
 
   const ClusterReport& report_;
-  const bool can_change_;
   std::vector<Problem> problems_;
   std::uint64_t newest_ = 0;
 };

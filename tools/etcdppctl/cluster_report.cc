@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <set>
 #include <utility>
 
 #include <etcdpp/base/bytes.h>
@@ -132,6 +133,16 @@ Dissent ClusterReport::dissent() const {
   for (const auto& [compacted, groups] : hashes) count_votes(groups, voters() / 2 + 1, dissent);
   for (const auto& [index, groups] : revisions) count_votes(groups, members.size() / 2 + 1, dissent);
   return dissent;
+}
+
+bool ClusterReport::hashes_compared() const {
+  std::set<std::int64_t> compactions;
+  for (const MemberAnswer& answer : members) {
+    if (answer.member.islearner()) continue;
+    if (!answer.hash) return false;
+    compactions.insert(answer.hash->compact_revision());
+  }
+  return compactions.size() == 1;
 }
 
 bool ClusterReport::unsettled() const {

@@ -98,6 +98,8 @@ struct ClusterReport {
   /// The leader of the highest term that any member knows, or 0.
   std::uint64_t leader() const;
   Dissent dissent() const;
+  /// Whether all voting members have told hashes that can be compared.
+  bool hashes_compared() const;
   /// Whether the answers contradict each other in a way that may be over in a moment, as during an election.
   bool unsettled() const;
 

@@ -207,3 +207,14 @@ etcdpp_certificate_expiry_timestamp_seconds{use="peer",file="/a \"b\",use=c.pem"
   one.now_seconds = kEnd;
   CHECK(says(one.problems(), 0, "has expired"));
 }
+
+TEST_CASE("cluster report: the alarm CORRUPT costs no member whose keys are right") {
+  ClusterReport all = report({member(1, 1), member(2, 1), member(3, 1)});
+  all.alarms = {alarm_in("memberID:2 alarm:CORRUPT").value()};
+  CHECK(all.problems()[0].commands == std::vector<std::string>{"etcdppctl endpoint hashkv", "etcdppctl member remove 2", "etcdppctl alarm disarm"});
+  for (MemberAnswer& answer : all.members) answer.hash.emplace().set_hash(5);
+  CHECK(all.problems()[0].commands == std::vector<std::string>{"etcdppctl alarm disarm"});
+  all.members[0].hash->set_hash(6);
+  CHECK(all.problems()[0].commands.empty());
+  CHECK(all.problems()[1].commands == std::vector<std::string>{"etcdppctl member replace m1"});
+}

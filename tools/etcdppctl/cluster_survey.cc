@@ -186,8 +186,10 @@ void ClusterSurvey::look_closer(ClusterReport& report, client::CallOptions how) 
   for (std::size_t i = 0; i < report.members.size(); ++i)
     if (!page_errors[i].empty())
       report.notes.push_back("The program and the certificates of " + report.members[i].title() + " are not known, because its page /metrics cannot be read: " + page_errors[i] + ".");
-  if (compares && !small)
-    report.notes.push_back("The hashes of the keys were not compared, because a database is larger than " + size_text(kLargestHashed) + ". The command `endpoint hashkv` shows them.");
+  if (compares && report.answering_voters() == report.voters() && !report.hashes_compared())
+    report.notes.push_back("The hashes of the keys were not compared, because " +
+                           (small ? "not all members could tell that of the same revisions" : "a database is larger than " + size_text(kLargestHashed)) +
+                           ". The command `endpoint hashkv` shows them.");
 }
 
 Outcome<ClusterReport> ClusterSurvey::ask(client::CallOptions how) {
