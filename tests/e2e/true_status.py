@@ -7,9 +7,11 @@ usage: true_status.py <etcdppctl> <etcdppd>
 import http.server
 import os
 import sys
+import tempfile
 import threading
 
-from member import check, check_equal, end, wait_until
+from certificates import LOOPBACK, Authority, peer_flags
+from member import Member, check, check_equal, end, free_port, wait_until
 from members import Members
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -92,7 +94,26 @@ def room_with_a_learner(members):
     check("the printed promotion passes over the learner's endpoint", code == 0, said)
 
 
+def expiring_certificate():
+    with tempfile.TemporaryDirectory(prefix="etcdpp-status-") as folder:
+        authority = Authority(folder, "ca")
+        identity = authority.issue("member", hosts=LOOPBACK, valid=(-1, 20))
+        url = f"https://127.0.0.1:{free_port()}"
+        flags = {"--listen-peer-urls": url, "--initial-advertise-peer-urls": url, "--initial-cluster": f"m1={url}"}
+        flags |= peer_flags(identity, authority.cert)
+        member = Member(CTL, SERVER, os.path.join(folder, "m1.etcd"), flags).must_be_ready()
+        code, said = member.ctl("status")
+        member.end(kill=True)
+        named = f"1. The certificate {identity.cert} of m1" in said and " expires in " in said
+        check(
+            "status names the certificate that expires soon, and no other",
+            code == 1 and named and "\n2. " not in said,
+            said,
+        )
+
+
 def main():
+    expiring_certificate()
     with Members(CTL, SERVER, count=1, flags={"--quota-backend-bytes": 3_000_000}) as small:
         with Members(CTL, SERVER, flags={"--corrupt-check-time": "200ms"}) as members:
             told = members.report(endpoints=members.endpoints + small.endpoints)["problems"]
