@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <etcdpp/base/crc32c.h>
+#include <etcdpp/base/shell_command.h>
 #include <etcdpp/wal/errc.h>
 
 #include "unbegun_segment.h"
@@ -59,9 +60,10 @@ base::Result<std::vector<OpenSegment>> open_segments(base::Env& env, const std::
 
 base::Error with_advice(base::Error error, const std::string& directory) {
   if (error.code.category() != make_error_code(Errc::kExists).category() || error.code == Errc::kLocked) return error;
-  error.context += "; to see what is there, run: waldump --verify " + directory;
+  error.context += "; to see what is there, run: " + base::ShellCommand("waldump").word("--verify").path(directory).text();
   if (error.code == Errc::kLogEndsEarly) error.context += "; to start without the missing data, add the flag --force-truncate-wal";
-  else if (error.code != Errc::kFileNotFound) error.context += "; to save what can be read, run: waldump --salvage OUT " + directory;
+  else if (error.code != Errc::kFileNotFound)
+    error.context += "; to save what can be read, run: " + base::ShellCommand("waldump").flag("--salvage", "OUT").path(directory).text();
   return error;
 }
 

@@ -5,6 +5,8 @@
 #include <etcdpp/base/crc32c.h>
 #include <etcdpp/proto/raft_codec.h>
 
+#include "copy_file.h"
+
 namespace etcdpp::wal {
 
 namespace {
@@ -23,7 +25,9 @@ base::Result<> write_whole(base::Env& env, const std::string& path, base::BytesV
 
 base::Result<std::vector<std::string>> names_ending(base::Env& env, const std::string& directory, const std::string& suffix) {
   ETCDPP_ASSIGN(std::vector<std::string> names, env.list(directory));
-  std::erase_if(names, [&](const std::string& name) { return !name.ends_with(suffix); });
+  std::erase_if(names, [&](const std::string& name) {
+    return !name.ends_with(suffix) || !(parse_snapshot_file_name(name) || parse_database_snapshot_name(name));
+  });
   return names;
 }
 
@@ -88,7 +92,8 @@ base::Result<raft::Snapshot> load_newest_snapshot(base::Env& env, const std::str
     auto snapshot = read_snapshot_file(env, path);
     if (snapshot) return snapshot;
     logger.warn("failed to read a snap file", {{"path", path}, {"error", snapshot.error().message()}});
-    if (auto renamed = env.rename(path, path + ".broken"); !renamed)
+    const auto broken = free_broken_name(env, path);
+    if (auto renamed = broken ? env.rename(path, *broken) : base::Result<>(broken.error()); !renamed)
       logger.warn("failed to rename broken snap file", {{"path", path}, {"error", renamed.error().message()}});
   }
   return base::Error(Errc::kNoSnapshot, directory);

@@ -5,6 +5,7 @@
 
 #include <etcdpp/wal/errc.h>
 
+#include "copy_file.h"
 #include "log_reader.h"
 
 namespace etcdpp::wal {
@@ -46,6 +47,28 @@ base::Result<bool> is_unbegun(base::Env& env, const std::string& path) {
   }
 }
 
+bool is_unfinished_log(base::Env& env, const std::string& directory) {
+  const auto names = env.list(directory);
+  if (!names) return false;
+  if (names->empty()) return true;
+  if (*names != std::vector{segment_name({0, 0})}) return false;
+  auto file = env.open(directory + "/" + names->front(), base::OpenMode::kReadOnly);
+  if (!file) return false;
+  std::vector<OpenSegment> segments(1);
+  segments[0].file = std::move(*file);
+  LogReader reader(segments);
+  // Wal::create() writes the checksum, the metadata and the first marker.
+  for (int records = 0; records <= 3; ++records) {
+    LogReader::Item item;
+    const auto next = reader.next(item);
+    if (!next) return false;
+    if (*next) continue;
+    const auto zeros = only_zeros_behind(*segments[0].file, reader.last_valid_offset());
+    return zeros && *zeros;
+  }
+  return false;
+}
+
 base::Result<> set_aside_unbegun(base::Env& env, const std::string& directory, base::Logger& logger) {
   while (true) {
     ETCDPP_ASSIGN(const std::vector<std::string> names, list_segments(env, directory));
@@ -54,7 +77,7 @@ base::Result<> set_aside_unbegun(base::Env& env, const std::string& directory, b
     ETCDPP_ASSIGN(const bool unbegun, is_unbegun(env, path));
     if (!unbegun) return {};
     ETCDPP_TRY(open_segments(env, directory, {names.back()}, base::OpenMode::kReadWrite));  // checks the locks
-    const std::string kept = path + ".broken";
+    ETCDPP_ASSIGN(const std::string kept, free_broken_name(env, path));
     ETCDPP_TRY(env.rename(path, kept));
     ETCDPP_TRY(env.sync_directory(directory));
     logger.warn("the last segment of the log has no record, as after a power cut; the log ends with the previous segment",

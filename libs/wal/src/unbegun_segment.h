@@ -13,8 +13,11 @@ namespace etcdpp::wal {
 /// segment. A damaged segment with data after its beginning does not count.
 base::Result<bool> is_unbegun(base::Env& env, const std::string& path);
 
-/// Renames such segments at the end to `<name>.broken`. The first segment is never renamed, because a new one with the
-/// same number would then exist beside it.
+/// Whether a directory has no more than an interrupted Wal::create() leaves: no entry, no vote, and no other file.
+bool is_unfinished_log(base::Env& env, const std::string& directory);
+
+/// Renames unbegun segments at the end to `<name>.broken`. The first segment is never renamed, because a new one with
+/// the same number would then exist beside it.
 base::Result<> set_aside_unbegun(base::Env& env, const std::string& directory, base::Logger& logger);
 
 }  // namespace etcdpp::wal

@@ -9,11 +9,13 @@
 #include <etcdpp/base/assert.h>
 #include <etcdpp/base/crc32c.h>
 #include <etcdpp/base/failpoint.h>
+#include <etcdpp/base/temporary.h>
 #include <etcdpp/proto/raft_codec.h>
 
 #include "page_writer.h"
 #include "paths.h"
 #include "replay.h"
+#include "unbegun_segment.h"
 
 namespace etcdpp::wal {
 
@@ -22,6 +24,11 @@ namespace {
 constexpr base::Duration kSlowSync = std::chrono::seconds(1);
 // The frame of a large entry is built in a separate buffer. Its memory is released if it was larger than this.
 constexpr std::size_t kScratchKept = 1 << 20;
+
+// Whether the Preallocator, or that of etcd, makes a file with this name.
+bool is_preallocated(const std::string& name) {
+  return name == "0.tmp" || name == "1.tmp" || name == "probe-allocated.tmp" || name == "probe-zeros.tmp";
+}
 
 // "20060102.150405.000000", in UTC.
 std::string timestamp(const base::Clock* clock) {
@@ -47,18 +54,19 @@ base::Result<std::unique_ptr<Wal>> Wal::create(base::Env& env, const std::string
   if (exists(env, directory)) return base::Error(Errc::kExists, directory);
   if (env.exists(directory)) {
     ETCDPP_ASSIGN(const std::vector<std::string> names, env.list(directory));
-    for (const std::string& name : names) {
-      if (!name.ends_with(".tmp")) return base::Error(Errc::kForeignFiles, directory + "/" + name);
-      ETCDPP_TRY(env.remove(directory + "/" + name));
-    }
+    const auto foreign = std::ranges::find_if_not(names, is_preallocated);
+    if (foreign != names.end()) return base::Error(Errc::kForeignFiles, directory + "/" + *foreign);
+    for (const std::string& name : names) ETCDPP_TRY(env.remove(directory + "/" + name));
   }
   // New directories must be durable in the directories that contain them.
   std::vector<std::string> holders = {parent_of(directory)};
   while (!env.exists(holders.back()) && holders.back() != parent_of(holders.back())) holders.push_back(parent_of(holders.back()));
 
-  const std::string temporary = directory + ".tmp";
-  ETCDPP_TRY(env.remove_tree(temporary));
-  ETCDPP_TRY(env.make_directories(temporary, 0700));
+  ETCDPP_TRY(env.make_directories(holders.front(), 0700));
+  // Anything else with this name stays. It may be a log that the operator has moved aside.
+  if (is_unfinished_log(env, directory + ".tmp")) ETCDPP_TRY(env.remove_tree(directory + ".tmp"));
+  ETCDPP_ASSIGN(auto unfinished, base::TemporaryDirectory::create(env, directory, ".tmp"));
+  const std::string& temporary = unfinished.path();
 
   std::unique_ptr<Wal> wal(new Wal(env, directory, std::move(options)));
   wal->metadata_ = encode_metadata(metadata);
@@ -70,15 +78,14 @@ base::Result<std::unique_ptr<Wal>> Wal::create(base::Env& env, const std::string
   wal->held_.push_back(std::move(first));
   ETCDPP_TRY(wal->append_heads());
   ETCDPP_TRY(wal->save_snapshot({}));
-  ETCDPP_TRY(env.sync_directory(temporary));
 
-  ETCDPP_TRY(env.rename(temporary, directory));
-  for (const std::string& holder : holders) {
-    if (auto synced = env.sync_directory(holder); !synced) {
-      // Nobody may take this for a log, because the next crash may remove parts of it.
-      static_cast<void>(env.rename(directory, directory + ".broken." + timestamp(wal->options_.clock)));
-      return synced.error();
-    }
+  base::Result<> durable = unfinished.publish(directory);
+  if (!durable && env.exists(temporary)) return durable.error();
+  for (std::size_t i = 1; durable && i < holders.size(); ++i) durable = env.sync_directory(holders[i]);
+  if (!durable) {
+    // Nobody may take this for a log, because the next crash may remove parts of it.
+    static_cast<void>(env.rename(directory, directory + ".broken." + timestamp(wal->options_.clock)));
+    return durable.error();
   }
   wal->preallocator_ = std::make_unique<Preallocator>(env, directory, wal->options_.segment_size);
   wal->options_.logger->info("created a new WAL segment", {{"path", directory + "/" + wal->tail_name()}});

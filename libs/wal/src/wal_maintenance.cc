@@ -115,8 +115,17 @@ base::Result<SnapshotMarker> find_newest_marker(base::Env& env, const std::strin
 
 }  // namespace
 
+base::Result<std::string> free_broken_name(base::Env& env, const std::string& path) {
+  std::string name = path + ".broken";
+  for (std::uint64_t number = 1; env.exists(name); ++number) {
+    const auto moved = env.rename_to_new(name, path + "." + std::to_string(number) + ".broken");
+    if (!moved && moved.error().code != std::errc::file_exists) return moved.error();
+  }
+  return name;
+}
+
 base::Result<> copy_file(base::Env& env, base::File& from, const std::string& to) {
-  ETCDPP_ASSIGN(const auto copy, env.open(to, base::OpenMode::kCreateTruncate, 0600));
+  ETCDPP_ASSIGN(const auto copy, env.open(to, base::OpenMode::kCreateNew, 0600));
   base::Bytes buffer(1 << 20, '\0');
   std::uint64_t offset = 0;
   for (;;) {
@@ -180,7 +189,7 @@ base::Result<bool> repair(base::Env& env, const std::string& directory, base::Lo
     if (next.error().code != Errc::kUnexpectedEof) return next.error();
     break;
   }
-  const std::string broken = tail.path() + ".broken";
+  ETCDPP_ASSIGN(const std::string broken, free_broken_name(env, tail.path()));
   ETCDPP_TRY(copy_file(env, tail, broken));
   ETCDPP_TRY(tail.truncate(reader.last_valid_offset()));
   ETCDPP_TRY(tail.sync_all());
@@ -192,7 +201,7 @@ base::Result<bool> repair(base::Env& env, const std::string& directory, base::Lo
 base::Result<std::size_t> purge_segments(base::Env& env, const std::string& directory, std::size_t keep, base::Logger& logger) {
   if (keep == 0) return std::size_t{0};
   ETCDPP_ASSIGN(std::vector<std::string> names, env.list(directory));
-  std::erase_if(names, [](const std::string& name) { return !name.ends_with("wal"); });
+  std::erase_if(names, [](const std::string& name) { return !parse_segment_name(name); });
   std::size_t purged = 0;
   for (; names.size() - purged > keep; ++purged) {
     const std::string path = directory + "/" + names[purged];

@@ -65,7 +65,7 @@ base::Result<Wal::Opened> Wal::open_once(base::Env& env, const std::string& dire
     // a copy already.)
     ETCDPP_ASSIGN(const std::uint64_t all, tail.size());
     if (all > reader.last_valid_offset()) {
-      const std::string copy = tail.path() + ".broken";
+      ETCDPP_ASSIGN(const std::string copy, free_broken_name(env, tail.path()));
       ETCDPP_TRY(copy_file(env, tail, copy));
       options.logger->warn("a copy of the damaged segment was kept", {{"path", copy}});
     }

@@ -409,6 +409,51 @@ TEST_CASE("wal: two processes cannot hold one log, nor can one be made over anot
   CHECK(Wal::create(env, "/empty/", kOwner).has_value());
 }
 
+TEST_CASE("wal: a new log removes its own leftovers, but not a log that was moved aside") {
+  FaultEnv env;
+  const std::string aside = kDir + ".tmp";
+  auto log = create(env);
+  SUBCASE("a leftover") {
+    log.reset();
+    REQUIRE(env.rename(kDir, aside));
+    CHECK(Wal::create(env, kDir, kOwner));
+    CHECK(!env.exists(aside));
+  }
+  SUBCASE("a log with a vote") {
+    REQUIRE(log->save({1, 7, 0}, {}));
+    log.reset();
+    REQUIRE(env.rename(kDir, aside));
+    const std::string bytes = env.contents(aside + "/" + kFirst);
+    CHECK(Wal::create(env, kDir, kOwner));
+    CHECK(env.contents(aside + "/" + kFirst) == bytes);
+    CHECK(!env.exists(kDir + ".1.tmp"));
+  }
+  SUBCASE("a segment") {
+    log.reset();
+    REQUIRE(env.rename(kDir + "/" + kFirst, kDir + "/" + kFirst + ".tmp"));
+    CHECK(Wal::create(env, kDir, kOwner).error().code == Errc::kForeignFiles);
+    CHECK(env.exists(kDir + "/" + kFirst + ".tmp"));
+  }
+}
+
+TEST_CASE("wal: a repair keeps the copies of earlier repairs, and a purge removes only segments") {
+  FaultEnv env;
+  const std::string path = kDir + "/" + kFirst;
+  auto log = create(env);
+  const std::vector<raft::Entry> entries = {entry(1, 1, "a")};
+  REQUIRE(log->save({1, 7, 0}, entries));
+  const std::string torn = env.contents(path).substr(0, log->tail_offset() - 3);
+  log.reset();
+  env.plant(path, torn);
+  env.plant(path + ".broken", "earlier");
+  env.plant(kDir + "/0-saved.wal", "mine");
+  CHECK(wal::purge_segments(env, kDir, 1).value() == 0);
+  REQUIRE(env.remove(kDir + "/0-saved.wal"));
+  CHECK(wal::repair(env, kDir).value());
+  CHECK(env.contents(path + ".1.broken") == "earlier");
+  CHECK(env.contents(path + ".broken") == torn);
+}
+
 TEST_CASE("wal: a log that ends below what was synced is refused, and says where") {
   FaultEnv env;
   auto log = create(env);

@@ -84,7 +84,7 @@ struct ReadResult {
 class Wal {
  public:
   /// Creates a log in `directory`, which must be absent or empty. When this returns, the log is complete and durable. A
-  /// crash before that leaves only `<directory>.tmp`.
+  /// crash before that leaves only `<directory>.tmp`, which the next call removes. If anything else has that name, it stays.
   static base::Result<std::unique_ptr<Wal>> create(base::Env& env, const std::string& directory, const Metadata& metadata,
                                                    Options options = {});
 
