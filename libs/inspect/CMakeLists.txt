@@ -1,4 +1,4 @@
-# This room has two independent parts: `log` does the work of waldump, and `database` that of mvccdump. The server does
+# This room has two parts: `log` does the work of waldump, and `database` that of mvccdump. The server does
 # not link this room.
 etcdpp_add_library(inspect
   SOURCES
@@ -17,11 +17,14 @@ etcdpp_add_library(inspect
     src/database/key_change.cc src/hot_prefixes.cc
     src/database/excerpt.cc src/database/history_difference.cc src/database/log_ahead.cc src/database/lost_ranges.cc
     src/database/older_commit.cc src/database/one_commit.cc
+    src/log/effective_log.cc src/log/history_printer.cc src/log/inference.cc src/log/key_knowledge.cc src/log/logged_keys.cc
+    src/log/refusals.cc src/log/request_parts.cc src/log/v2_keys.cc src/log/witness.cc
   DEPS etcdpp::base etcdpp::wal etcdpp::bolt etcdpp::backend etcdpp::mvcc etcdpp::exchange etcdpp::kubernetes
   PRIVATE_DEPS etcdpp::proto etcdpp::messages fmt::fmt nlohmann_json::nlohmann_json)
 
 etcdpp_add_test(inspect_log_test
   SOURCES src/hot_prefixes_test.cc src/log/dump_test.cc src/log/questions_test.cc src/log/salvage_test.cc src/log/samples_test.cc src/log/schema_test.cc
+    src/log/incomplete_log_test.cc
   DEPS etcdpp::inspect etcdpp::proto etcdpp::messages etcdpp_test_support nlohmann_json::nlohmann_json)
 set_target_properties(inspect_log_test PROPERTIES UNITY_BUILD OFF)  # each of its files has a log of its own by the same name
 target_include_directories(inspect_log_test PRIVATE src/log)

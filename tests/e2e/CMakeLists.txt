@@ -5,7 +5,7 @@ set(e2e_scripts etcdppctl_e2e readme_session operator_session many_lists idle_st
   mvccdump_page
   restored_cluster archive_start volumes etcd_by_mistake
   cluster_commands cluster_starts cluster_view leader_changes failover file_commands make_mirror checks discovery corruption
-  wal_damage waldump_page waldump_live json_clients backup_page cluster_pages kubernetes_page undelete snapshots recover disasters same_as_etcdctl same_as_etcdutl history interactive top dry_run migrate go_back go_back_page
+  wal_damage waldump_page waldump_live waldump_history json_clients backup_page cluster_pages kubernetes_page undelete snapshots recover disasters same_as_etcdctl same_as_etcdutl history interactive top dry_run migrate go_back go_back_page
   lost_output
   true_status beside_etcd rolling_upgrade)
 if(TARGET etcdppctl AND TARGET etcdppd)

@@ -130,7 +130,7 @@ void choose_question(const CLI::App& app, const Texts& texts, Request& request) 
     request.question = choice.question;
   }
   const bool filtered = !request.options.filter.empty();
-  const bool framed = request.options.last > 0 || request.options.since_snapshot || request.options.hex || request.options.frames_only ||
+  const bool framed = app.count("--last") > 0 || request.options.since_snapshot || request.options.hex || request.options.frames_only ||
                       request.options.show_damaged;
   if (request.question != Question::kFrames && framed)
     throw UsageError{std::string(asked) + " shows no frames, so --last, --since-snapshot, --frames, --hex and --show-damaged cannot be used with it"};
@@ -141,6 +141,23 @@ void choose_question(const CLI::App& app, const Texts& texts, Request& request) 
   if (request.question == Question::kDiff && request.paths.size() != 1) throw UsageError{"--diff compares OTHER with one PATH"};
   request.history_key = app.count("--history-hex") ? from_hex("--history-hex", texts.history_hex) : texts.history;
   request.argument = request.question == Question::kDiff ? texts.diff : texts.salvage;
+}
+
+// An empty value usually comes from a variable that is not set. It must not pass for a flag that was not given.
+void refuse_empty_values(const CLI::App& app) {
+  for (const char* flag : {"--index", "--term", "--size", "--type", "--kind", "--last", "--wal-dir", "--diff", "--salvage"})
+    for (const std::string& value : app.get_option(flag)->results())
+      if (value.empty()) throw UsageError{std::string(flag) + " has an empty value"};
+}
+
+// Fails if a flag about the form of the output could not be obeyed.
+void check_style(const CLI::App& app, const Texts& texts, const Request& request) {
+  const inspect::log::DumpOptions& options = request.options;
+  if (app.count("--show-secrets") && !options.style.yaml) throw UsageError{"--show-secrets needs -o yaml, because only that format decodes Secrets"};
+  if (texts.color == "always" && !options.style.is_text()) throw UsageError{"-o " + texts.format + " has no colours, so --color always cannot be used with it"};
+  if (options.style.full && (request.question == Question::kVerify || request.question == Question::kSalvage || options.frames_only))
+    throw UsageError{"--verify, --salvage and --frames shorten no values, so --full cannot be used with them"};
+  if (options.show_damaged && options.frames_only && !options.hex) throw UsageError{"--frames shows no contents, so --show-damaged cannot be used with it"};
 }
 
 std::vector<FlagWords> flag_words(const CLI::App& app) {
@@ -199,9 +216,9 @@ Parsed parse_command_line(int argc, char** argv) {
   app.add_option("--size", texts.size, "size of an entry's data in bytes")->type_name("RANGE")->group(filters);
 
   const char* questions = "Questions (only one at a time)";
-  app.add_flag("--verify", texts.verify, "check segments, checksums, order, hard states and snapshot markers")->group(questions);
-  app.add_flag("--summary", texts.summary, "show count, bytes and rate of each kind, the largest requests, the prefixes with most writes, leaders and conf changes")->group(questions);
-  app.add_option("--history", texts.history, "show every write to KEY with index, term and, if it is known, revision")->type_name("KEY")->group(questions);
+  app.add_flag("--verify", texts.verify, "check segments, checksums, order, hard states and snapshot markers")->disable_flag_override()->group(questions);
+  app.add_flag("--summary", texts.summary, "show count, bytes and rate of each kind, the largest requests, the prefixes with most writes, leaders and conf changes")->disable_flag_override()->group(questions);
+  app.add_option("--history", texts.history, "show every write to KEY with index, term and, if it is known, revision; doubtful ones are marked")->type_name("KEY")->group(questions);
   app.add_option("--history-hex", texts.history_hex, "the same, with KEY in hexadecimal")->type_name("HEX")->group(questions);
   app.add_option("--diff", texts.diff, "show where this log and the log of another member differ")->type_name("OTHER")->group(questions);
   app.add_option("--salvage", texts.salvage, "write every readable record into a new, valid log in the new directory OUT")->type_name("OUT")->group(questions);
@@ -222,12 +239,15 @@ Parsed parse_command_line(int argc, char** argv) {
   }
   try {
     app.parse(argc, argv);
+    refuse_empty_values(app);
     if (!texts.wal_dir.empty()) request.paths.push_back(texts.wal_dir);
     if (request.paths.empty()) throw UsageError{"PATH is required: a data directory, a log directory or a segment"};
     options.style.json = texts.format == "json";
     options.style.yaml = texts.format == "yaml";
+    options.only_new = app.count("--last") > 0 && options.last == 0;
     fill_filter(app, texts, options.filter);
     choose_question(app, texts, request);
+    check_style(app, texts, request);
   } catch (const CLI::ParseError& error) {
     parsed.exit_code = app.exit(error) == 0 ? 0 : 2;
     return parsed;

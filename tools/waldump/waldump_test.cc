@@ -103,11 +103,14 @@ TEST_CASE("waldump: a flag that takes a list leaves the path alone, and ranges a
   CHECK(run("--wal-dir " + log.wal_directory() + " --verify").code == 0);
   CHECK(run("--verify " + log.wal_directory() + "/*.wal").output.find("entries     1 to 5000") != std::string::npos);
   for (const char* wrong : {"--index 5-1", "--index x", "--kind puts", "--type entries", "--lease xyz", "--key-hex abc", "--key-hex zz", "--key a --key-hex 61", "--size 1x",
-                            "--verify --summary", "--verify --last 3", "--follow --summary", "--history k --kind put", "--color sometimes", "--last -1"}) {
+                            "--verify --summary", "--verify --last 3", "--follow --summary", "--history k --kind put", "--color sometimes", "--last -1",
+                            "--index \"\"", "--kind \"\"", "--wal-dir \"\"", "--salvage \"\"", "--verify --last 0", "--verify=false", "--show-secrets",
+                            "--color always -o json", "--verify --full", "--frames --full", "--frames --show-damaged"}) {
     CAPTURE(std::string(wrong));
     CHECK(run(std::string(wrong) + " " + log.directory()).code == 2);
   }
   CHECK(run("--diff x").code == 2);
+  CHECK(run("--last 0 " + log.directory()).output.starts_with("5004 frames, 0 shown"));
 }
 
 TEST_CASE("waldump: colours when asked for, none in a pipe, none in JSON") {
@@ -160,6 +163,35 @@ TEST_CASE("waldump: salvage writes a new log, and nothing where something is") {
   CHECK(run("--verify " + saved).code == 0);
   CHECK(run("--salvage " + saved + " " + log.directory()).code == 1);
   CHECK(run("--diff " + saved + " " + log.directory()).code == 3);
+}
+
+TEST_CASE("waldump: salvage removes nothing, and writes nothing into the log") {
+  namespace fs = std::filesystem;
+  const Log log;
+  const std::string aside = log.wal_directory() + ".tmp";
+  const std::string segment = "/0000000000000000-0000000000000000.wal";
+  fs::rename(log.wal_directory(), aside);
+  const auto written = fs::last_write_time(aside + segment);
+  CHECK(run("--salvage " + log.wal_directory() + " " + aside).code == 0);
+  CHECK(run("--verify " + log.directory()).code == 0);
+
+  const std::string link = log.directory() + "/link";
+  fs::create_directory_symlink(aside, link);
+  for (const std::string& target : {aside, link, aside + "/new", link + "/new/deeper", log.directory()}) {
+    CAPTURE(target);
+    CHECK(run("--salvage " + target + " " + aside).code == 1);
+  }
+  CHECK(std::distance(fs::directory_iterator(aside), fs::directory_iterator()) == 1);
+  CHECK(fs::last_write_time(aside + segment) == written);
+
+  // A link to an empty directory stays a link.
+  const std::string volume = log.directory() + "/volume";
+  fs::create_directory(volume);
+  fs::create_directory_symlink(volume, link + "2");
+  CHECK(run("--salvage " + link + "2 " + aside).code == 0);
+  CHECK(fs::is_symlink(link + "2"));
+  CHECK(std::distance(fs::directory_iterator(volume), fs::directory_iterator()) == 1);
+  CHECK(run("--verify " + volume).code == 0);
 }
 
 TEST_CASE("waldump: whether a member holds a segment is seen without taking its lock") {

@@ -50,6 +50,36 @@ Interval interval_of(base::BytesView key, base::BytesView range_end) {
 
 }  // namespace
 
+AuthModel::Permission AuthModel::read_permission(base::BytesView bytes) {
+  Permission permission;
+  proto::WireReader reader(bytes);
+  while (reader.next()) {
+    if (reader.number() == 1 && reader.is_varint()) permission.type = static_cast<int>(reader.varint());
+    else if (reader.number() == 2 && reader.is_bytes()) permission.key = reader.bytes();
+    else if (reader.number() == 3 && reader.is_bytes()) permission.range_end = reader.bytes();
+  }
+  return permission;
+}
+
+void AuthModel::load_setting(base::BytesView name, base::BytesView value) {
+  if (name == "authEnabled") enabled_ = value == "\1";
+  if (name == "authRevision" && value.size() == 8) revision_ = base::get_be64(value.data());
+}
+
+void AuthModel::load_user(base::BytesView name, base::BytesView user) {
+  std::set<std::string>& roles = users_[std::string(name)];
+  proto::WireReader reader(user);
+  while (reader.next())
+    if (reader.number() == 3 && reader.is_bytes()) roles.emplace(reader.bytes());
+}
+
+void AuthModel::load_role(base::BytesView name, base::BytesView role) {
+  std::vector<Permission>& permissions = roles_[std::string(name)];
+  proto::WireReader reader(role);
+  while (reader.next())
+    if (reader.number() == 2 && reader.is_bytes()) permissions.push_back(read_permission(reader.bytes()));
+}
+
 std::string AuthModel::refuses(const EntryView& entry) const {
   if (!enabled_) return {};
   if (entry.user.empty()) return "auth: user name is empty";
@@ -165,13 +195,7 @@ std::string AuthModel::change_role(std::uint32_t request, base::BytesView body) 
     roles_.erase(role);
     for (auto& [user, granted] : users_) granted.erase(name);
   } else if (request == kRoleGrantPermission) {
-    Permission permission;
-    proto::WireReader reader(text_field(body, 2));
-    while (reader.next()) {
-      if (reader.number() == 1 && reader.is_varint()) permission.type = static_cast<int>(reader.varint());
-      else if (reader.number() == 2 && reader.is_bytes()) permission.key = reader.bytes();
-      else if (reader.number() == 3 && reader.is_bytes()) permission.range_end = reader.bytes();
-    }
+    Permission permission = read_permission(text_field(body, 2));
     const auto same = std::find_if(role->second.begin(), role->second.end(), [&](const Permission& each) {
       return each.key == permission.key && each.range_end == permission.range_end;
     });

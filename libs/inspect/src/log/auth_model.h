@@ -27,6 +27,12 @@ class AuthModel {
   std::string refuses(const EntryView& entry) const;
   bool is_admin(std::string_view user) const;
   bool enabled() const { return enabled_; }
+  std::uint64_t revision() const { return revision_; }
+
+  /// These take the rows of the buckets `auth`, `authUsers` and `authRoles`, instead of the requests that made them.
+  void load_setting(base::BytesView name, base::BytesView value);
+  void load_user(base::BytesView name, base::BytesView user);
+  void load_role(base::BytesView name, base::BytesView role);
 
  private:
   struct Permission {
@@ -39,6 +45,7 @@ class AuthModel {
     std::string role;
   };
 
+  static Permission read_permission(base::BytesView bytes);
   std::string change_user(std::uint32_t request, base::BytesView body);
   std::string change_role(std::uint32_t request, base::BytesView body);
 

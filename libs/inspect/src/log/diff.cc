@@ -6,7 +6,7 @@
 #include <etcdpp/inspect/log/dump.h>
 #include <fmt/format.h>
 
-#include "log_walker.h"
+#include "effective_log.h"
 #include "output.h"
 #include "payload_text.h"
 #include "text_out.h"
@@ -27,50 +27,63 @@ struct Print {
   std::uint64_t offset;
 };
 
-// The entries of a log after replay. Entries that were overwritten are not included.
-struct Effective {
-  LogFiles files;
+// Entries with consecutive indices.
+struct Run {
   std::uint64_t first = 0;
   std::vector<Print> entries;
+
+  std::uint64_t last() const { return first + entries.size() - 1; }
+};
+
+// The entries of a log after replay. Entries that were overwritten, or that a snapshot has replaced, are not included.
+struct Effective {
+  LogFiles files;
+  std::vector<Run> runs;
   std::optional<wal::Metadata> owner;
   raft::HardState state;
   Ending ending = Ending::kIntact;
   std::string text;
 
-  std::uint64_t last() const { return first + entries.size() - 1; }
-  const Print* at(std::uint64_t index) const { return index >= first && index - first < entries.size() ? &entries[index - first] : nullptr; }
+  std::uint64_t first() const { return runs.front().first; }
+  std::uint64_t last() const { return runs.back().last(); }
+  /// The log has this entry.
+  const Print* at(std::uint64_t index) const {
+    const Run& run = *std::prev(std::ranges::upper_bound(runs, index, {}, &Run::first));
+    return &run.entries[index - run.first];
+  }
 };
 
 base::Result<Effective> read_effective(base::Env& env, const LogFiles& files, const DumpHooks& hooks) {
   Effective log;
   log.files = files;
   LogWalker walker(env, files, hooks);
-  for (;;) {
-    ETCDPP_ASSIGN(const bool more, walker.next());
-    if (!more) break;
-    if (walker.frame().broken() || walker.frame().behind_end || !walker.entry()) continue;
-    const EntryView& entry = *walker.entry();
-    if (log.entries.empty() || entry.index < log.first) {
-      log.first = entry.index;
-      log.entries.clear();
+  EffectiveLog found(env, files);
+  ETCDPP_TRY(found.read(walker));
+  for (const EffectiveLog::Stretch& stretch : found.stretches()) {
+    ETCDPP_ASSIGN(const auto entries, found.load(stretch));
+    for (const auto& [entry, offset] : entries) {
+      if (entry.index > stretch.trusted_up_to) break;
+      if (log.runs.empty() || entry.index != log.last() + 1) log.runs.push_back({entry.index, {}});
+      const char type = static_cast<char>(entry.type);
+      log.runs.back().entries.push_back({entry.term, base::crc32c(base::crc32c(0, {&type, 1}), entry.data), static_cast<std::uint32_t>(entry.data.size()),
+                                         static_cast<std::uint32_t>(stretch.file), offset});
     }
-    const std::uint64_t place = entry.index - log.first;
-    // After a gap, the rest counts as another log.
-    if (place > log.entries.size()) {
-      log.first = entry.index;
-      log.entries.clear();
-    } else {
-      log.entries.resize(static_cast<std::size_t>(place));
-    }
-    const char type = static_cast<char>(entry.type);
-    log.entries.push_back({entry.term, base::crc32c(base::crc32c(0, {&type, 1}), entry.data), static_cast<std::uint32_t>(entry.data.size()),
-                           static_cast<std::uint32_t>(walker.file()), walker.frame().offset});
   }
   log.owner = walker.check().metadata();
   log.state = walker.check().state();
   log.ending = walker.ending();
   log.text = walker.text();
   return log;
+}
+
+// The ranges of indices that both logs have, in order.
+std::vector<NumberRange> common_ranges(const Effective& a, const Effective& b) {
+  std::vector<NumberRange> common;
+  for (auto x = a.runs.begin(), y = b.runs.begin(); x != a.runs.end() && y != b.runs.end(); x->last() < y->last() ? ++x : ++y) {
+    const NumberRange both{std::max(x->first, y->first), std::min(x->last(), y->last())};
+    if (both.from <= both.to) common.push_back(both);
+  }
+  return common;
 }
 
 bool same(const Print& a, const Print& b) { return a.term == b.term && a.crc == b.crc && a.size == b.size; }
@@ -95,22 +108,30 @@ class Comparison {
 
   base::Result<Ending> run() {
     heads();
-    const std::uint64_t begin = std::max(a_.first, b_.first);
-    const bool overlap = !a_.entries.empty() && !b_.entries.empty() && begin <= std::min(a_.last(), b_.last());
-    if (!overlap) {
-      say("nothing-in-common", "the logs have no index in common, so there is nothing to compare", begin, 0);
+    const std::vector<NumberRange> common = common_ranges(a_, b_);
+    if (common.empty()) {
+      say("nothing-in-common", "the logs have no index in common, so there is nothing to compare", 0, 0);
       return Ending::kIntact;
     }
-    const std::uint64_t end = std::min(a_.last(), b_.last());
+    const std::uint64_t begin = common.front().from;
+    const std::uint64_t end = common.back().to;
     std::uint64_t different = 0;
     std::uint64_t parting = 0;
-    for (std::uint64_t index = begin; index <= end; ++index) {
-      if (same(*a_.at(index), *b_.at(index))) continue;
-      if (different == 0) parting = index;
-      if (++different <= kShown) ETCDPP_TRY(show(index));
+    for (std::size_t i = 0; i < common.size(); ++i) {
+      const auto [from, to] = common[i];
+      if (i > 0) {
+        const std::uint64_t lacking = common[i - 1].to + 1;
+        say("gap", fmt::format("entries {} to {} cannot be compared, because a log has a gap there", lacking, from - 1), lacking, from - 1);
+      }
+      for (std::uint64_t place = 0; place <= to - from; ++place) {
+        const std::uint64_t index = from + place;
+        if (same(*a_.at(index), *b_.at(index))) continue;
+        if (different == 0) parting = index;
+        if (++different <= kShown) ETCDPP_TRY(show(index));
+      }
+      if (different == 0) say("same", fmt::format("entries {} to {} are the same in both", from, to), from, to);
     }
     if (different == 0) {
-      say("same", fmt::format("entries {} to {} are the same in both", begin, end), begin, end);
       longer(end);
       return Ending::kIntact;
     }
@@ -138,8 +159,8 @@ class Comparison {
           tree.id("member-id", log->owner->node_id);
           tree.id("cluster-id", log->owner->cluster_id);
         }
-        if (!log->entries.empty()) {
-          tree.number("first-index", log->first);
+        if (!log->runs.empty()) {
+          tree.number("first-index", log->first());
           tree.number("last-index", log->last());
         }
         tree.number("term", log->state.term);
@@ -151,8 +172,11 @@ class Comparison {
       } else {
         text += fmt::format("{}  {}\n", side, base::printable(log->files.name));
         if (log->owner) text += fmt::format("   member {:x} of cluster {:x}", log->owner->node_id, log->owner->cluster_id);
-        if (!log->entries.empty()) text += fmt::format(", entries {} to {}", log->first, log->last());
-        text += fmt::format(", term {}, commit {}; {}\n", log->state.term, log->state.commit, to_string(log->ending));
+        if (!log->runs.empty()) text += fmt::format(", entries {} to {}", log->first(), log->last());
+        for (std::size_t i = 1; i < log->runs.size(); ++i) text += fmt::format(", a gap from {} to {}", log->runs[i - 1].last() + 1, log->runs[i].first - 1);
+        text += fmt::format(", term {}, commit {}; ", log->state.term, log->state.commit);
+        append_toned(text, to_string(log->ending), tone_of(log->ending), style_.color);
+        text += '\n';
         if (log->ending != Ending::kIntact) text += "   " + base::printable(log->text) + "\n";
       }
     }
@@ -181,6 +205,11 @@ class Comparison {
   }
 
   void longer(std::uint64_t end) {
+    // After a gap in one log, both may continue without a common index.
+    if (const std::uint64_t both = std::min(a_.last(), b_.last()); both > end) {
+      say("gap", fmt::format("entries {} to {} cannot be compared, because a log has a gap there", end + 1, both), end + 1, both);
+      end = both;
+    }
     for (const Effective* log : {&a_, &b_})
       if (log->last() > end)
         say("longer", fmt::format("only {} continues, with entries {} to {}", log == &a_ ? "a" : "b", end + 1, log->last()), end + 1, log->last());

@@ -65,8 +65,8 @@ void view_request(EntryView& entry) {
 
 // In ranges and deletions, field 1 is the key and field 2 is range_end. In puts, field 1 is the key, 2 the value and 3
 // the lease.
-bool visit_keys(base::BytesView bytes, Operation::What what, const Visit& visit) {
-  Operation operation{what, {}, {}, {}, 0, bytes.size()};
+bool visit_keys(base::BytesView bytes, Operation::What what, const Visit& visit, bool conditional = false) {
+  Operation operation{what, {}, {}, {}, 0, bytes.size(), conditional};
   proto::WireReader reader(bytes);
   while (reader.next()) {
     if (reader.number() == 1 && reader.is_bytes()) operation.key = reader.bytes();
@@ -92,23 +92,25 @@ bool visit_compare(base::BytesView bytes, const Visit& visit) {
   return true;
 }
 
-bool visit_txn(base::BytesView bytes, int depth, const Visit& visit) {
+bool visit_txn(base::BytesView bytes, int depth, const Visit& visit, bool conditional = false) {
   if (depth > kMaxNesting) return false;
   proto::WireReader reader(bytes);
   while (reader.next()) {
     if (!reader.is_bytes()) continue;
     if (reader.number() == 1) {
+      conditional = true;
       if (!visit_compare(reader.bytes(), visit)) return false;
     } else if (reader.number() == 2 || reader.number() == 3) {
+      const bool doubtful = conditional || reader.number() == 3;
       proto::WireReader operation(reader.bytes());
       while (operation.next()) {
         if (!operation.is_bytes()) continue;
         bool good = true;
         switch (operation.number()) {
-          case 1: good = visit_keys(operation.bytes(), Operation::What::kRange, visit); break;
-          case 2: good = visit_keys(operation.bytes(), Operation::What::kPut, visit); break;
-          case 3: good = visit_keys(operation.bytes(), Operation::What::kDelete, visit); break;
-          case 4: good = visit_txn(operation.bytes(), depth + 1, visit); break;
+          case 1: good = visit_keys(operation.bytes(), Operation::What::kRange, visit, doubtful); break;
+          case 2: good = visit_keys(operation.bytes(), Operation::What::kPut, visit, doubtful); break;
+          case 3: good = visit_keys(operation.bytes(), Operation::What::kDelete, visit, doubtful); break;
+          case 4: good = visit_txn(operation.bytes(), depth + 1, visit, doubtful); break;
           default: break;
         }
         if (!good) return false;

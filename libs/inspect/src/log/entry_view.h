@@ -51,6 +51,8 @@ struct Operation {
   std::uint64_t lease = 0;
   /// The number of bytes that the operation takes in the log.
   std::uint64_t size = 0;
+  /// It is in a transaction with comparisons, or in a branch for their failure, so it may not have been carried out.
+  bool conditional = false;
 
   bool touches(base::BytesView wanted) const;
   bool touches_prefix(base::BytesView prefix) const;

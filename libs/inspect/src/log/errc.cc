@@ -12,6 +12,8 @@ class Category final : public std::error_category {
     switch (static_cast<Errc>(code)) {
       case Errc::kBadFilter: return "this request is not possible";
       case Errc::kTargetExists: return "the output directory is not empty; name a new one";
+      case Errc::kNoWitness: return "no database belongs to the log";
+      case Errc::kMisfit: return "the database contradicts the log";
     }
     return "inspect: unknown error";
   }

@@ -9,6 +9,7 @@
 
 #include "frame_filter.h"
 #include "schema.h"
+#include "v2_keys.h"
 
 namespace etcdpp::inspect::log {
 
@@ -137,6 +138,7 @@ bool FrameFilter::passes_request(const EntryView& entry) const {
   bool key = !filter_.key;
   bool prefix = !filter_.prefix;
   bool lease = !filter_.lease;
+  if (const auto v2 = read_v2_request(entry)) return lease && (key || v2->touches(*filter_.key)) && (prefix || v2->touches_prefix(*filter_.prefix));
   // If the request can be read only in part, that part decides.
   static_cast<void>(for_each_operation(entry, [&](const Operation& operation) {
     key = key || operation.touches(*filter_.key);

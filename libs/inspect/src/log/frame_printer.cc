@@ -62,6 +62,7 @@ void FramePrinter::segment(const std::string& path, std::uint64_t size) {
 }
 
 void FramePrinter::frame(const FoundFrame& frame, const std::optional<EntryView>& entry) {
+  if (keeping_ && options_.only_new) return;
   std::string documents;
   if (options_.style.yaml) {
     if (entry && may_show(frame, entry)) documents = write_documents(*entry, options_);

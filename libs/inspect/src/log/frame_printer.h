@@ -17,7 +17,7 @@ namespace etcdpp::inspect::log {
 /// One owner.
 class FramePrinter {
  public:
-  FramePrinter(const DumpOptions& options, Output& out) : options_(options), out_(out), keeping_(options.last > 0) {}
+  FramePrinter(const DumpOptions& options, Output& out) : options_(options), out_(out), keeping_(options.last > 0 || options.only_new) {}
 
   void segment(const std::string& path, std::uint64_t size);
   void frame(const FoundFrame& frame, const std::optional<EntryView>& entry);

@@ -1,6 +1,7 @@
 #include "log_check.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <etcdpp/proto/raft_codec.h>
 #include <etcdpp/wal/record_data.h>
@@ -50,7 +51,12 @@ LogCheck::Complaint LogCheck::add_record(const wal::Record& record, const std::o
 LogCheck::Complaint LogCheck::add_entry(const EntryView& entry) {
   const std::uint64_t before = end_index();
   const bool begun = from_first_ || first_ != 0;
-  const bool gap = begun && entry.index > before && entry.index - before > 1;
+  bool gap = begun && entry.index > before && entry.index - before > 1;
+  // `etcdctl backup` of etcd 3.4 writes the entries first, and then the marker after which they begin.
+  if (first_ == 0 && std::exchange(gap, false)) awaited_marker_ = entry.index - 1;
+  while (!gaps_.empty() && gaps_.back().first >= entry.index) gaps_.pop_back();
+  if (!gaps_.empty()) gaps_.back().last = std::min(gaps_.back().last, entry.index - 1);
+  if (last_ != 0 && entry.index > last_ && entry.index - last_ > 1 && gaps_.size() < kMostRuns) gaps_.push_back({last_ + 1, entry.index - 1, !gap});
   Complaint complaint;
   if (begun && entry.index <= state_.commit && entry.index <= last_ && last_ != 0)
     complaint = wonder(fmt::format("entry {} is overwritten, although the commit index is {}", entry.index, state_.commit));
@@ -84,17 +90,32 @@ LogCheck::Complaint LogCheck::add_marker(wal::SnapshotMarker marker) {
   const std::uint64_t term = term_at(marker.index);
   const std::uint64_t index = marker.index;
   const std::uint64_t said = marker.term;
+  if (marker.index == awaited_marker_) awaited_marker_ = 0;
   end_marker_ = std::max(end_marker_, marker.index);
   if (marker.index <= last_ || (owner_ && wal::is_sole_voter(marker, *owner_))) marked_ = std::max(marked_, marker.index);
   if (markers_.size() < kMostMarkers) markers_.push_back(std::move(marker));
+  if (term != 0 && said != term && index > state_.commit && gaps_.size() < kMostRuns) {
+    // The leader has sent a snapshot. It replaces entries that were never committed.
+    gaps_.push_back({std::max({first_, state_.commit + 1, gaps_.empty() ? 0 : gaps_.back().last + 1}), index, true});
+    return {};
+  }
   if (term != 0 && said != term) return wonder(fmt::format("the snapshot marker of index {} has term {}, but the entry has term {}", index, said, term));
   return {};
 }
 
 std::uint64_t LogCheck::term_at(std::uint64_t index) const {
   if (index < first_ || index > last_) return 0;
+  const auto gap = std::ranges::lower_bound(gaps_, index, {}, &Gap::last);
+  if (gap != gaps_.end() && gap->first <= index) return 0;
   const auto behind = std::upper_bound(runs_.begin(), runs_.end(), index, [](std::uint64_t at, const Run& run) { return at < run.first; });
   return behind == runs_.begin() ? 0 : (behind - 1)->term;
+}
+
+std::vector<LogCheck::Gap> LogCheck::gaps() const {
+  std::vector<Gap> all = gaps_;
+  const wal::SnapshotMarker* start = newest_marker();
+  if (last_ != 0 && start && start->index > last_) all.push_back({last_ + 1, start->index, true});
+  return all;
 }
 
 const wal::SnapshotMarker* LogCheck::newest_marker() const {
@@ -105,6 +126,8 @@ const wal::SnapshotMarker* LogCheck::newest_marker() const {
 
 LogCheck::Complaint LogCheck::finish() const {
   if (!owner_) return refuse("it ends before its metadata, so it is unknown which member it belongs to");
+  if (awaited_marker_ != 0)
+    return refuse(fmt::format("entry {} is the first, and no marker stands for the entries before it: slice bounds out of range", awaited_marker_ + 1));
   // If only a later segment is read, its first records refer to entries before it.
   const bool sees_entries = whole_ || first_ != 0;
   // A start reads from the newest marker at or below the commit index.

@@ -47,6 +47,15 @@ class LogCheck {
   const std::optional<wal::Metadata>& metadata() const { return owner_; }
   /// The snapshot markers, in the order of the log.
   const std::vector<wal::SnapshotMarker>& markers() const { return markers_; }
+  /// Entries `first` to `last` are not in the log, although it goes on after them.
+  struct Gap {
+    std::uint64_t first;
+    std::uint64_t last;
+    /// A snapshot marker stands for them, so the member has got their result as a database.
+    bool snapshot;
+  };
+  /// The gaps after the first entry, in order. The last one may reach to the end of the log.
+  std::vector<Gap> gaps() const;
   /// The marker from which a start reads: the last one at or below the commit index.
   const wal::SnapshotMarker* newest_marker() const;
 
@@ -68,6 +77,9 @@ class LogCheck {
   std::optional<wal::Metadata> owner_;
   std::vector<Run> runs_;
   std::vector<wal::SnapshotMarker> markers_;
+  std::vector<Gap> gaps_;
+  /// The first segment begins with an entry after this index, and the marker for that is yet to come.
+  std::uint64_t awaited_marker_ = 0;
   std::uint64_t first_ = 0;
   std::uint64_t last_ = 0;
   std::uint64_t end_marker_ = 0;

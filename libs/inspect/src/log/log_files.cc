@@ -35,7 +35,7 @@ base::Result<LogFiles> in_directory(base::Env& env, const std::string& path, std
     }
   }
   for (const std::string& name : names) {
-    if (name.ends_with(".wal.broken")) log.kept_copies.push_back(name);
+    if (name.ends_with(".broken") && name.contains(".wal.")) log.kept_copies.push_back(name);
     if (name == "0.tmp" || name == "1.tmp") log.in_preparation.push_back(name);
     if (!wal::parse_segment_name(name)) continue;
     const std::string file = log.name + "/" + name;

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cstring>
+#include <filesystem>
 
 #include <etcdpp/base/crc32c.h>
+#include <etcdpp/base/temporary.h>
 #include <etcdpp/inspect/log/dump.h>
 #include <etcdpp/inspect/log/errc.h>
 #include <etcdpp/proto/raft_codec.h>
@@ -89,22 +91,37 @@ class Salvage {
 
   base::Result<Ending> run(const std::string& target) {
     ETCDPP_TRY(find_owner());
-    const std::string temporary = target + ".tmp";
-    ETCDPP_TRY(env_.remove_tree(temporary));
-    ETCDPP_TRY(env_.make_directories(temporary, 0700));
-    RecordWriter writer(env_, temporary);
+    ETCDPP_TRY(env_.make_directories(base::parent_directory(target), 0700));
+    // An existing directory is filled, not replaced: it may be a link or a mount point, and it has an owner.
+    const bool fill = env_.exists(target);
+    ETCDPP_ASSIGN(auto unfinished, base::TemporaryDirectory::create(env_, fill ? target + "/salvage" : target, ".tmp"));
+    RecordWriter writer(env_, unfinished.path());
     ETCDPP_TRY(copy(writer));
     ETCDPP_TRY(writer.end_segment());
-    ETCDPP_TRY(env_.sync_directory(temporary));
-    if (env_.exists(target)) ETCDPP_TRY(env_.remove_tree(target));
-    ETCDPP_TRY(env_.rename(temporary, target));
-    const std::size_t slash = target.find_last_of('/');
-    ETCDPP_TRY(env_.sync_directory(slash == std::string::npos ? "." : slash == 0 ? "/" : target.substr(0, slash)));
+    ETCDPP_TRY(fill ? move_segments(unfinished.path(), target) : unfinished.publish(target));
     report(target);
     return lost_frames_ == 0 && lost_bytes_.empty() ? Ending::kIntact : Ending::kDamaged;
   }
 
  private:
+  // The newest segment goes first. Without it, the others would look like a whole, but shorter log.
+  base::Result<> move_segments(const std::string& from, const std::string& to) {
+    ETCDPP_ASSIGN(const std::vector<std::string> names, env_.list(from));
+    for (auto name = names.rbegin(); name != names.rend(); ++name) {
+      ETCDPP_TRY(env_.rename_to_new(from + "/" + *name, to + "/" + *name));
+      ETCDPP_TRY(env_.sync_directory(to));
+    }
+    return {};
+  }
+
+  base::Result<bool> has_marker(std::uint64_t index) {
+    LogWalker walker(env_, log_, hooks_);
+    for (;;) {
+      ETCDPP_ASSIGN(const bool more, walker.next());
+      if (!more) return std::ranges::count(walker.check().markers(), index, &wal::SnapshotMarker::index) > 0;
+    }
+  }
+
   // Every segment repeats the metadata, so any of them can tell whose log it is.
   base::Result<> find_owner() {
     LogWalker walker(env_, log_, hooks_);
@@ -240,7 +257,11 @@ class Salvage {
   // Missing entries cannot be invented. A marker says that their result is in the database, or lost.
   base::Result<> bridge(RecordWriter& writer, const EntryView& entry) {
     const bool begun = entries_ > 0 || log_.from_first();
-    if (begun && entry.index > next_index_) ETCDPP_TRY(put_marker(writer, entry.index - 1, entry.term));
+    if (begun && entry.index > next_index_) {
+      // In a backup of etcd 3.4, the marker follows the entries that begin after it.
+      ETCDPP_ASSIGN(const bool follows, entries_ == 0 ? has_marker(entry.index - 1) : base::Result<bool>(false));
+      if (!follows) ETCDPP_TRY(put_marker(writer, entry.index - 1, entry.term));
+    }
     ++entries_;
     next_index_ = entry.index + 1;
     term_ = entry.term;
@@ -381,10 +402,20 @@ void Salvage::report(const std::string& target) const {
   if (owner_lost_) text += "lost     the ids of member and cluster: no metadata can be read, so the new log names member 0 of cluster 0\n";
   if (!lost_bytes_.empty()) text += "lost     " + base::printable(lost_bytes_) + "\n";
   text += fmt::format("before   {}: {}\n", verdict_, base::printable(verdict_text_));
-  text += fmt::format("salvaged {} of {} frames, {} entries, into {} segment{} in {}\n", kept_, frames_, entries_, segments_, segments_ == 1 ? "" : "s", base::printable(target));
+  append_toned(text, "salvaged", lost_frames_ == 0 ? Tone::kGood : Tone::kWarning, style_.color);
+  text += fmt::format(" {} of {} frames, {} entries, into {} segment{} in {}\n", kept_, frames_, entries_, segments_, segments_ == 1 ? "" : "s", base::printable(target));
   if (length_words_ > 0) text += fmt::format("         {} of them had a damaged length word, but a valid record\n", length_words_);
   if (unchecked_ > 0) text += fmt::format("         {} of them follow lost frames, so their checksums could not be checked\n", unchecked_);
   if (behind_end_ > 0) text += fmt::format("         {} of them were after the end of the old log: unsynced records of a crash, or data that a start would have lost\n", behind_end_);
+}
+
+// Whether `path` is `directory` or below it, also by way of links. `path` need not exist.
+bool lies_in(const std::string& path, const std::string& directory) {
+  std::error_code unknown;
+  std::filesystem::path at = std::filesystem::weakly_canonical(std::filesystem::absolute(path, unknown), unknown);
+  for (; at.has_relative_path(); at = at.parent_path())
+    if (std::filesystem::equivalent(at, directory, unknown)) return true;
+  return false;
 }
 
 }  // namespace
@@ -399,6 +430,8 @@ base::Result<Ending> salvage(base::Env& env, std::span<const std::string> paths,
   }
   ETCDPP_ASSIGN(const std::vector<LogFiles> logs, find_logs(env, paths));
   if (logs.size() > 1) return base::Error(Errc::kBadFilter, "only one log can be salvaged at a time");
+  if (logs.front().whole_directory && lies_in(directory, logs.front().name))
+    return base::Error(Errc::kBadFilter, directory + " is inside the log directory " + logs.front().name + ", which must stay as it is; name a directory beside it");
   Output output(out);
   ETCDPP_ASSIGN(const Ending ending, Salvage(env, logs.front(), hooks, style, output).run(directory));
   output.flush();

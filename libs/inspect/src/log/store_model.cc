@@ -1,90 +1,32 @@
 #include "store_model.h"
 
 #include <algorithm>
-
-#include <etcdpp/proto/wire.h>
+#include <utility>
 
 namespace etcdpp::inspect::log {
 
 namespace {
 
-enum RequestField : std::uint32_t {
-  kRequestRange = 3,
-  kRequestPut = 4,
-  kRequestDeleteRange = 5,
-  kRequestTxn = 6,
-  kRequestCompaction = 7,
-  kRequestLeaseGrant = 8,
-  kRequestLeaseRevoke = 9,
-  kRequestAlarm = 10,
-};
-enum OperationField : std::uint32_t { kOpRange = 1, kOpPut = 2, kOpDelete = 3, kOpTxn = 4 };
-
 constexpr std::uint64_t kNoSpace = 1;
 constexpr std::uint64_t kCorrupt = 2;
 
-std::uint64_t number_field(base::BytesView body, std::uint32_t number) {
-  std::uint64_t found = 0;
-  proto::WireReader reader(body);
-  while (reader.next())
-    if (reader.number() == number && reader.is_varint()) found = reader.varint();
-  return found;
-}
-
-// Calls `visit` for each operation of one branch, until it returns false.
-template <typename Visit>
-bool each_operation(base::BytesView txn, bool success, const Visit& visit) {
-  proto::WireReader reader(txn);
-  while (reader.next()) {
-    if (!reader.is_bytes() || reader.number() != (success ? 2u : 3u)) continue;
-    proto::WireReader operation(reader.bytes());
-    while (operation.next())
-      if (operation.is_bytes() && !visit(operation.number(), operation.bytes())) return false;
-  }
-  return true;
-}
-
 }  // namespace
 
-StoreModel::Put StoreModel::read_put(base::BytesView bytes) {
-  Put put;
-  proto::WireReader reader(bytes);
-  while (reader.next()) {
-    if (reader.is_bytes() && reader.number() == 1) put.key = reader.bytes();
-    else if (reader.is_bytes() && reader.number() == 2) put.value = reader.bytes();
-    else if (!reader.is_varint()) continue;
-    else if (reader.number() == 3) put.lease = reader.varint();
-    else if (reader.number() == 4) put.prev_kv = reader.varint() != 0;
-    else if (reader.number() == 5) put.ignore_value = reader.varint() != 0;
-    else if (reader.number() == 6) put.ignore_lease = reader.varint() != 0;
+std::vector<KeyWrite> StoreModel::apply(const EntryView& entry) {
+  const std::string refused = try_apply(entry);
+  if (!refused.empty()) {
+    for_each_operation(entry, [&](const Operation& operation) {
+      const bool is_put = operation.what == Operation::What::kPut;
+      if ((!is_put && operation.what != Operation::What::kDelete) || !operation.touches(key_)) return;
+      KeyWrite write{.deletion = !is_put, .lease = operation.lease, .refused = refused};
+      if (is_put) write.value = base::Bytes(operation.value);
+      writes_.push_back(std::move(write));
+    });
   }
-  return put;
+  return std::exchange(writes_, {});
 }
 
-StoreModel::Range StoreModel::read_range(base::BytesView bytes, bool deletion) {
-  Range range;
-  proto::WireReader reader(bytes);
-  while (reader.next()) {
-    if (reader.is_bytes() && reader.number() == 1) range.key = reader.bytes();
-    else if (reader.is_bytes() && reader.number() == 2) range.end = reader.bytes();
-    else if (reader.is_varint() && !deletion && reader.number() == 4) range.revision = static_cast<std::int64_t>(reader.varint());
-    else if (reader.is_varint() && deletion && reader.number() == 3) range.prev_kv = reader.varint() != 0;
-  }
-  return range;
-}
-
-std::pair<StoreModel::Keys::iterator, StoreModel::Keys::iterator> StoreModel::rows(base::BytesView key, base::BytesView end) {
-  if (end.empty()) {
-    const auto at = keys_.find(key);
-    return {at, at == keys_.end() ? at : std::next(at)};
-  }
-  const auto first = keys_.lower_bound(key);
-  if (end == base::BytesView("\0", 1)) return {first, keys_.end()};
-  if (end <= key) return {first, first};
-  return {first, keys_.lower_bound(end)};
-}
-
-std::string StoreModel::apply(const EntryView& entry) {
+std::string StoreModel::try_apply(const EntryView& entry) {
   if (!entry.request) return {};
   const auto has_alarm = [&](std::uint64_t type) {
     return std::any_of(alarms_.begin(), alarms_.end(), [&](const auto& alarm) { return alarm.second == type; });
@@ -156,12 +98,32 @@ std::string StoreModel::apply_alarm(base::BytesView body) {
   return {};
 }
 
-std::string StoreModel::check_lease_permission(const EntryView& entry, std::uint64_t lease) const {
+// Removes the keys from the list of a lease that no longer have this lease.
+void StoreModel::tidy(std::uint64_t id, Lease& lease) {
+  if (lease.stale == 0) return;
+  std::erase_if(lease.keys, [&](const KeyPlace& place) {
+    const Slot* slot = keys_.find(key_at(place));
+    return !slot || slot->lease != id || slot->key_position != place.position;
+  });
+  lease.stale = 0;
+}
+
+void StoreModel::detach(const Slot& slot) {
+  if (const auto lease = leases_.find(slot.lease); slot.lease != 0 && lease != leases_.end()) ++lease->second.stale;
+}
+
+std::string StoreModel::check_lease_permission(const EntryView& entry, std::uint64_t lease) {
   if (lease == 0 || auth_.is_admin(entry.user)) return {};
   const auto found = leases_.find(lease);
   if (found == leases_.end()) return {};
-  for (const std::string& key : found->second)
-    if (!auth_.may(entry, true, key, {})) return "auth: permission denied";
+  Lease& checked = found->second;
+  // A client may put many keys with one lease. As long as its permissions are the same, only new keys are examined.
+  if (last_checked_.lease != lease || last_checked_.user != entry.user || last_checked_.auth_revision != auth_.revision() || checked.stale > 0) {
+    tidy(lease, checked);
+    last_checked_ = {lease, std::string(entry.user), auth_.revision(), 0};
+  }
+  for (; last_checked_.keys < checked.keys.size(); ++last_checked_.keys)
+    if (!auth_.may(entry, true, key_at(checked.keys[last_checked_.keys]), {})) return "auth: permission denied";
   return {};
 }
 
@@ -169,98 +131,93 @@ std::string StoreModel::revoke(const EntryView& entry, std::uint64_t lease) {
   if (std::string refused = check_lease_permission(entry, lease); !refused.empty()) return refused;
   const auto found = leases_.find(lease);
   if (found == leases_.end()) return "lease not found";
-  const std::set<std::string> attached = std::move(found->second);
+  tidy(lease, found->second);
+  // The keys are deleted in their order, so the sub-revision of one is the number of those before it.
+  bool has_key = false;
+  std::int64_t before_key = 0;
+  for (const KeyPlace& place : found->second.keys) {
+    const base::Bytes key = key_at(place);
+    has_key = has_key || key == key_;
+    if (key < key_) ++before_key;
+    keys_.erase(key, {});
+    ++sub_;
+  }
+  if (has_key) writes_.push_back({.deletion = true, .revision = revision_ + 1, .sub = before_key});
   leases_.erase(found);
-  for (const std::string& key : attached) erase(key, {});
+  last_checked_ = {};
   end();
   return {};
 }
 
-std::string StoreModel::check_put(const Put& request) const {
+std::string StoreModel::check_put(const Put& request) {
   if (request.lease != 0 && !leases_.contains(request.lease)) return "etcdserver: requested lease not found";
-  if ((request.ignore_value || request.ignore_lease) && !keys_.contains(request.key)) return "etcdserver: key not found";
+  if ((request.ignore_value || request.ignore_lease) && !keys_.find(request.key)) return "etcdserver: key not found";
   return {};
 }
 
 void StoreModel::put(const Put& request) {
-  const std::int64_t main = revision_ + 1;
-  const auto [at, is_new] = keys_.try_emplace(std::string(request.key));
-  Value& value = at->second;
-  const std::uint64_t lease = request.ignore_lease ? value.lease : request.lease;
-  if (value.lease != lease) {
-    if (const auto old = leases_.find(value.lease); old != leases_.end()) old->second.erase(at->first);
-    if (const auto now = leases_.find(lease); now != leases_.end()) now->second.insert(at->first);
+  const auto main = static_cast<std::uint32_t>(revision_ + 1);
+  Slot* const found = keys_.find(request.key);
+  Slot& slot = found ? *found : keys_.add(request.key);
+  if (!found) slot.created = main;
+  slot.modified = main;
+  ++slot.version;
+  if (!request.ignore_value) {
+    slot.value_position = log_.position_of(request.value);
+    slot.value_size = static_cast<std::uint32_t>(request.value.size());
   }
-  if (is_new) value.created = main;
-  value.modified = main;
-  ++value.version;
-  value.lease = lease;
-  if (!request.ignore_value) value.value = request.value;
-  if (on_write) on_write({false, at->first, value.value, lease, main, sub_, value.version});
+  if (!request.ignore_lease && slot.lease != request.lease) {
+    detach(slot);
+    slot.lease = request.lease;
+    // The new position tells this attachment from earlier ones in the lists of the leases.
+    slot.key_position = log_.position_of(request.key);
+    if (const auto now = leases_.find(slot.lease); slot.lease != 0 && now != leases_.end()) {
+      Lease& lease = now->second;
+      if (lease.stale > lease.keys.size() / 2) {
+        tidy(slot.lease, lease);
+        last_checked_ = {};
+      }
+      lease.keys.push_back({slot.key_position, slot.key_size});
+    }
+  }
+  if (request.key == key_) writes_.push_back({false, base::Bytes(value_of(slot)), slot.lease, main, sub_, slot.version});
   ++sub_;
 }
 
 void StoreModel::erase(base::BytesView key, base::BytesView end) {
-  const auto [first, last] = rows(key, end);
-  for (auto at = first; at != last; ++at) {
-    if (const auto lease = leases_.find(at->second.lease); lease != leases_.end()) lease->second.erase(at->first);
-    if (on_write) on_write({true, at->first, {}, 0, revision_ + 1, sub_, 0});
+  const Slot* const wanted = Range{key, end}.includes(key_) ? keys_.find(key_) : nullptr;
+  const std::int64_t before = sub_;
+  keys_.each(key, end, [&](const Slot& slot) {
+    detach(slot);
+    if (&slot == wanted) writes_.push_back({.deletion = true, .revision = revision_ + 1, .sub = sub_});
     ++sub_;
-  }
-  keys_.erase(first, last);
+    return true;
+  });
+  if (sub_ > before) keys_.erase(key, end);
 }
 
-bool StoreModel::holds(base::BytesView compare) {
-  std::uint64_t result = 0;
-  std::uint64_t target = 0;
-  std::int64_t number = 0;
-  base::BytesView key;
-  base::BytesView end;
-  base::BytesView bytes;
-  proto::WireReader reader(compare);
-  while (reader.next()) {
-    if (reader.is_bytes()) {
-      if (reader.number() == 3) key = reader.bytes();
-      else if (reader.number() == 7) bytes = reader.bytes();
-      else if (reader.number() == 64) end = reader.bytes();
-    } else if (reader.is_varint()) {
-      if (reader.number() == 1) result = reader.varint();
-      else if (reader.number() == 2) target = reader.varint();
-      else if ((reader.number() >= 4 && reader.number() <= 6) || reader.number() == 8) number = static_cast<std::int64_t>(reader.varint());
-    }
-  }
-  const auto one = [&](const Value& value) {
-    const auto three_way = [](const auto& a, const auto& b) { return a < b ? -1 : a > b ? 1 : 0; };
-    int order = 0;
-    switch (target) {
-      case 0: order = three_way(value.version, number); break;
-      case 1: order = three_way(value.created, number); break;
-      case 2: order = three_way(value.modified, number); break;
-      case 3: order = three_way(base::BytesView(value.value), bytes); break;
-      case 4: order = three_way(static_cast<std::int64_t>(value.lease), number); break;
-      default: break;
-    }
-    switch (result) {
-      case 0: return order == 0;
-      case 1: return order > 0;
-      case 2: return order < 0;
-      case 3: return order != 0;
-      default: return true;
+bool StoreModel::holds(const Compare& compare) {
+  const auto one = [&](const Slot& slot) {
+    const auto of = [&](std::int64_t number) { return compare.accepts(number < compare.number ? -1 : number > compare.number ? 1 : 0); };
+    switch (compare.target) {
+      case Compare::kVersion: return of(slot.version);
+      case Compare::kCreate: return of(slot.created);
+      case Compare::kMod: return of(slot.modified);
+      case Compare::kValue: return compare.accepts(value_of(slot).compare(compare.value));
+      case Compare::kLease: return of(static_cast<std::int64_t>(slot.lease));
+      default: return compare.accepts(0);
     }
   };
-  const auto [first, last] = rows(key, end);
+  std::optional<bool> all;
+  keys_.each(compare.key, compare.end, [&](const Slot& slot) { return *(all = one(slot)); });
   // An absent key has zeros for its numbers, but no value to compare.
-  if (first == last) return target != 3 && one({});
-  return std::all_of(first, last, [&](const auto& row) { return one(row.second); });
+  return all ? *all : compare.target != Compare::kValue && one({});
 }
 
 // All comparisons use the state before the transaction, also those of nested transactions.
 void StoreModel::choose(base::BytesView txn, Path& path, int depth) {
   if (depth > kMaxNesting) return;
-  bool success = true;
-  proto::WireReader reader(txn);
-  while (reader.next())
-    if (success && reader.number() == 1 && reader.is_bytes()) success = holds(reader.bytes());
+  const bool success = each_compare(txn, [&](const Compare& compare) { return holds(compare); });
   path.push_back(success);
   each_operation(txn, success, [&](std::uint32_t what, base::BytesView body) {
     if (what == kOpTxn) choose(body, path, depth + 1);
@@ -286,21 +243,10 @@ std::string StoreModel::check_txn(base::BytesView txn, const Path& path, std::si
   return refused;
 }
 
-bool StoreModel::permits_txn(const EntryView& entry, base::BytesView txn, int depth) const {
+bool StoreModel::permits_txn(const EntryView& entry, base::BytesView txn, int depth) {
   if (auth_.is_admin(entry.user)) return true;
   if (depth > kMaxNesting) return false;
-  proto::WireReader reader(txn);
-  while (reader.next()) {
-    if (reader.number() != 1 || !reader.is_bytes()) continue;
-    base::BytesView key;
-    base::BytesView end;
-    proto::WireReader compare(reader.bytes());
-    while (compare.next()) {
-      if (compare.number() == 3 && compare.is_bytes()) key = compare.bytes();
-      else if (compare.number() == 64 && compare.is_bytes()) end = compare.bytes();
-    }
-    if (!auth_.may(entry, false, key, end)) return false;
-  }
+  if (!each_compare(txn, [&](const Compare& compare) { return auth_.may(entry, false, compare.key, compare.end); })) return false;
   const auto permitted = [&](std::uint32_t what, base::BytesView body) {
     if (what == kOpRange) {
       const Range range = read_range(body, false);
@@ -308,7 +254,8 @@ bool StoreModel::permits_txn(const EntryView& entry, base::BytesView txn, int de
     }
     if (what == kOpPut) {
       const Put request = read_put(body);
-      return auth_.may(entry, true, request.key, {}) && (!request.prev_kv || auth_.may(entry, false, request.key, {}));
+      return auth_.may(entry, true, request.key, {}) && (!request.prev_kv || auth_.may(entry, false, request.key, {})) &&
+             check_lease_permission(entry, request.lease).empty();
     }
     if (what == kOpDelete) {
       const Range range = read_range(body, true);

@@ -15,6 +15,7 @@
 #include "output.h"
 #include "payload_text.h"
 #include "text_out.h"
+#include "v2_keys.h"
 #include "verdict_text.h"
 
 namespace etcdpp::inspect::log {
@@ -35,6 +36,7 @@ struct Newest {
     items.push_back(std::move(item));
     if (items.size() > kMostChanges) items.pop_front();
   }
+  std::string limit_text() const { return count > items.size() ? fmt::format("; the last {} follow", items.size()) : ""; }
 };
 
 struct BigRequest {
@@ -68,7 +70,10 @@ class Summary {
     const EntryView& e = *entry;
     kinds_.add(e.kind, e.index, e.data.size());
     version_ = std::max(version_, minimal_version_of(e));
-    if (!e.user.empty() && users_.size() < kMostChanges) ++users_[std::string(e.user)];
+    if (!e.user.empty()) {
+      const std::string user(e.user);
+      ++(users_.size() < kMostChanges || users_.contains(user) ? users_[user] : of_other_users_);
+    }
     if (e.kind == "empty" && e.term != last_term_) leaders_.add({e.index, e.term, state.term == e.term ? state.vote : 0});
     last_term_ = e.term;
     if (!e.normal()) conf_changes_.add({e.index, e.term, std::string(e.kind), base::Bytes(e.data), e.type == 2});
@@ -80,9 +85,13 @@ class Summary {
       has_key = true;
       if (operation.what != Operation::What::kRange) prefixes_.add(operation.key, operation.size);
     }));
+    if (const auto v2 = read_v2_request(e); v2 && v2->path.starts_with("/1/")) {
+      first_key = v2->path.substr(2);
+      if (v2->method != "QGET") prefixes_.add(first_key, e.data.size());
+    }
     if (biggest_.size() < kTop || e.data.size() > biggest_.back().size) {
       const auto at = std::find_if(biggest_.begin(), biggest_.end(), [&](const BigRequest& each) { return each.size < e.data.size(); });
-      biggest_.insert(at, {e.index, e.term, e.data.size(), std::string(e.kind), base::Bytes(first_key.substr(0, 4 * kKeyLimit))});
+      biggest_.insert(at, {e.index, e.term, e.data.size(), std::string(e.kind), base::Bytes(first_key)});
       if (biggest_.size() > kTop) biggest_.pop_back();
     }
   }
@@ -98,9 +107,9 @@ class Summary {
     std::stable_sort(sorted.begin(), sorted.end(), [](const auto& a, const auto& b) { return a.second->entries > b.second->entries; });
     return sorted;
   }
-  static std::string change_text(const ConfChangeSeen& change) {
+  static std::string change_text(const ConfChangeSeen& change, const Style& style) {
     std::string text;
-    TreeWriter tree(text, false, 200);
+    TreeWriter tree(text, false, style.full ? std::string::npos : 200);
     tree.open_object("");
     if (!describe_message(change.bytes, change.v2 ? kConfChangeV2Type : kConfChangeType, tree, text)) return "undecodable";
     return text;
@@ -108,6 +117,8 @@ class Summary {
 
   std::map<std::string, std::uint64_t> records_;
   std::map<std::string, std::uint64_t> users_;
+  /// The requests of users for whom `users_` has no place.
+  std::uint64_t of_other_users_ = 0;
   KindCounts kinds_;
   HotPrefixes prefixes_;
   std::vector<BigRequest> biggest_;
@@ -142,6 +153,7 @@ void Summary::write_text(const LogWalker& walker, const Style& style, Output& ou
     append_toned(text, words, Tone::kName, style.color);
     text += '\n';
   };
+  const std::size_t key_limit = style.full ? std::string::npos : kKeyLimit;
   std::uint64_t total = 0;
   std::uint64_t bytes = 0;
   for (const auto& [kind, count] : kinds_.kinds()) {
@@ -153,6 +165,7 @@ void Summary::write_text(const LogWalker& walker, const Style& style, Output& ou
   text += '\n';
   if (walker.check().metadata())
     text += fmt::format("member {:x} of cluster {:x}\n", walker.check().metadata()->node_id, walker.check().metadata()->cluster_id);
+  if (walker.check().overwritten() > 0) text += fmt::format("the counts include entries that newer leaders have overwritten; the log has {}\n", walker.check().overwritten());
   text += fmt::format("needs etcd {}.{} or newer\n", version_ / 100, version_ % 100);
 
   title("requests by kind");
@@ -165,7 +178,7 @@ void Summary::write_text(const LogWalker& walker, const Style& style, Output& ou
     text += fmt::format("{:>12}{:>8}{:>12}  {:<28}first key\n", "index", "term", "size", "kind");
     for (const BigRequest& each : biggest_) {
       text += fmt::format("{:>12}{:>8}{:>12}  {:<28}", each.index, each.term, human(each.size), each.kind);
-      TreeWriter(text, false, kKeyLimit).bytes("", each.key);
+      TreeWriter(text, false, key_limit).bytes("", each.key);
       text += '\n';
     }
   }
@@ -174,23 +187,24 @@ void Summary::write_text(const LogWalker& walker, const Style& style, Output& ou
     text += fmt::format("{:>12}{:>12}  prefix\n", "writes", "bytes");
     for (const auto& [prefix, heat] : hottest) {
       text += fmt::format("{:>12}{:>12}  ", heat.writes, human(heat.bytes));
-      TreeWriter(text, false, kKeyLimit).bytes("", prefix);
+      TreeWriter(text, false, key_limit).bytes("", prefix);
       text += '\n';
     }
   }
   title("leaders");
-  text += fmt::format("{} terms began in this log\n", leaders_.count);
+  text += fmt::format("{} terms began in this log{}\n", leaders_.count, leaders_.limit_text());
   for (const LeaderChange& each : leaders_.items) {
     text += fmt::format("{:>12}{:>8}", each.index, each.term);
     if (each.vote != 0) text += fmt::format("  this member voted for {:x}", each.vote);
     text += '\n';
   }
   title("conf changes");
-  text += fmt::format("{} in this log\n", conf_changes_.count);
-  for (const ConfChangeSeen& each : conf_changes_.items) text += fmt::format("{:>12}{:>8}  {}\n", each.index, each.term, change_text(each));
+  text += fmt::format("{} in this log{}\n", conf_changes_.count, conf_changes_.limit_text());
+  for (const ConfChangeSeen& each : conf_changes_.items) text += fmt::format("{:>12}{:>8}  {}\n", each.index, each.term, change_text(each, style));
   if (!users_.empty()) {
     title("users");
     for (const auto& [user, count] : users_) text += fmt::format("{:>12}  {}\n", count, base::printable(user));
+    if (of_other_users_ > 0) text += fmt::format("{:>12}  (other users)\n", of_other_users_);
   }
   text += '\n';
   out.whole();
@@ -217,6 +231,8 @@ void Summary::write_json(const LogWalker& walker, Output& out) const {
     tree.word("needs-etcd", fmt::format("{}.{}", version_ / 100, version_ % 100));
     tree.number("leader-changes", leaders_.count);
     tree.number("conf-changes", conf_changes_.count);
+    if (of_other_users_ > 0) tree.number("requests-of-other-users", of_other_users_);
+    if (walker.check().overwritten() > 0) tree.number("overwritten-entries", walker.check().overwritten());
   });
   for (const auto& [kind, count] : by_count())
     object("kind", [&](TreeWriter& tree) {

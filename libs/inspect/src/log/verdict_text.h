@@ -2,8 +2,14 @@
 
 #include "log_walker.h"
 #include "output.h"
+#include "text_out.h"
 
 namespace etcdpp::inspect::log {
+
+/// The entries that a log lacks in its middle: clauses to append to its range of entries, or the field `gaps`. Both add
+/// nothing if there are none.
+std::string gaps_text(const LogCheck& check);
+void write_gaps(const LogCheck& check, TreeWriter& tree);
 
 /// Writes the last line of each command that reads a log to its end: how the log ends, and the range of its entries.
 /// `shown` is the number of frames that were printed.

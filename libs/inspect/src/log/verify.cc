@@ -69,6 +69,7 @@ void write_text(base::Env& env, const LogFiles& log, const LogWalker& walker, co
   std::string entries = "none";
   if (check.entries() > 0) {
     entries = fmt::format("{} to {}, terms {} to {}", check.first_index(), check.last_index(), check.first_term(), check.last_term());
+    entries += gaps_text(check);
     if (check.overwritten() > 0) entries += fmt::format("; {} overwritten by newer leaders", check.overwritten());
   }
   line("entries", entries);
@@ -107,6 +108,7 @@ void write_json(base::Env& env, const LogFiles& log, const LogWalker& walker, co
     tree.number("first-term", check.first_term());
     tree.number("last-term", check.last_term());
   }
+  write_gaps(check, tree);
   tree.open_object("hard-state");
   tree.number("term", check.state().term);
   tree.id("vote", check.state().vote);

@@ -21,8 +21,9 @@ namespace etcdpp::inspect::log {
 /// the frames after it are shown too. The output never contains bytes that control a terminal (see base::printable).
 /// Passwords and tokens are never printed. Neither are the contents of damaged entries that may be auth requests.
 ///
-/// Limits: memory grows with the largest record. diff() also needs 24 bytes per entry, and history() holds the state of
-/// the keys. The time is at most a small multiple of what reading the files takes, whatever they contain.
+/// Limits: memory grows with the largest record. diff() also needs 24 bytes per entry, and history() about 50 bytes
+/// per key, whatever the size of keys and values. The time is at most a small multiple of what reading the files takes,
+/// whatever they contain.
 ///
 /// `paths` are data directories, log directories or single segments. Consecutive segments of one directory form one
 /// log. An error means that nothing could be read at all.
@@ -87,6 +88,8 @@ struct DumpOptions {
   /// only.
   bool follow = false;
   Filter filter = {};
+  /// Shows none of the frames that the log has already, only those that `follow` finds later.
+  bool only_new = false;
 };
 
 /// Shows every frame, and the verdict.
@@ -101,8 +104,10 @@ base::Result<Ending> verify(base::Env& env, std::span<const std::string> paths, 
 base::Result<Ending> summarise(base::Env& env, std::span<const std::string> paths, const Filter& filter, const Style& style,
                                const DumpHooks& hooks, const Sink& out);
 
-/// Shows every write to `key`, with index and term. Writes that are not committed yet are marked. The revision is shown
-/// if the log begins with its first entry, because it cannot be computed otherwise.
+/// Shows every write to `key`, with index and term. Writes that are not committed yet are marked.
+///
+/// If the log begins with its first entry, the store is replayed. Otherwise the database beside the log tells which
+/// requests took effect, and at which revision. A request is marked as uncertain if neither of them can tell.
 base::Result<Ending> history(base::Env& env, std::span<const std::string> paths, base::BytesView key, const Style& style,
                              const DumpHooks& hooks, const Sink& out);
 
@@ -111,7 +116,8 @@ base::Result<Ending> diff(base::Env& env, const std::string& path, const std::st
                           const Sink& out);
 
 /// Writes every readable record into a new, valid log, and reports what was lost. The directory `target` must be absent
-/// or empty. Payloads are copied unchanged. The result is kIntact if nothing was lost.
+/// or empty, and outside of the log's directory. Nothing is removed or replaced. Payloads are copied unchanged. The result
+/// is kIntact if nothing was lost.
 ///
 /// All frames with a correct checksum are kept. So are frames after a gap, whose checksum cannot be verified, records
 /// of which only the frame length is damaged, and frames that follow a frame length of zero. Entries are never
