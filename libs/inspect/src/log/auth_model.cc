@@ -111,6 +111,8 @@ bool AuthModel::may(const EntryView& entry, bool write, base::BytesView key, bas
   std::string reached = wanted.begin;
   for (const Interval& each : allowed) {
     if (each.begin > reached) break;
+    // Even an empty range must overlap a permission.
+    if ((!each.endless && each.end <= wanted.begin) || (!wanted.endless && each.begin >= wanted.end)) continue;
     if (each.endless) return true;
     reached = std::max(reached, each.end);
     if (!wanted.endless && reached >= wanted.end) return true;

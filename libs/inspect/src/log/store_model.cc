@@ -266,9 +266,11 @@ bool StoreModel::permits_txn(const EntryView& entry, base::BytesView txn, int de
   return each_operation(txn, true, permitted) && each_operation(txn, false, permitted);
 }
 
-// Whether etcd counts the transaction against the quota. Only puts directly in its two branches matter.
-bool StoreModel::writes(base::BytesView txn) {
-  const auto is_no_put = [](std::uint32_t what, base::BytesView) { return what != kOpPut; };
+// Whether etcd counts the transaction against the quota. It does if any branch has a put.
+bool StoreModel::writes(base::BytesView txn, int depth) {
+  const auto is_no_put = [&](std::uint32_t what, base::BytesView body) {
+    return what != kOpPut && (what != kOpTxn || depth >= kMaxNesting || !writes(body, depth + 1));
+  };
   return !each_operation(txn, true, is_no_put) || !each_operation(txn, false, is_no_put);
 }
 

@@ -63,7 +63,7 @@ class StoreModel {
   void choose(base::BytesView txn, Path& path, int depth);
   std::string check_txn(base::BytesView txn, const Path& path, std::size_t& at, int depth);
   bool permits_txn(const EntryView& entry, base::BytesView txn, int depth);
-  static bool writes(base::BytesView txn);
+  static bool writes(base::BytesView txn, int depth = 0);
   void run_txn(base::BytesView txn, const Path& path, std::size_t& at, int depth);
 
   void put(const Put& put);
