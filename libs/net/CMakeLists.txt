@@ -88,6 +88,10 @@ etcdpp_add_test(net_test
     src/timer_wheel_test.cc
   DEPS etcdpp::net PkgConfig::nghttp2)
 
+etcdpp_add_test(net_tls_test
+  SOURCES src/test_client.cc src/tls/tls_stream_test.cc src/tls/tls_test.cc src/tls/verifier_test.cc
+  DEPS etcdpp::net etcdpp_test_support OpenSSL::SSL OpenSSL::Crypto PkgConfig::nghttp2)
+
 if(TARGET etcdpp::stubs)
   etcdpp_add_test(net_grpcpp_test
     SOURCES src/grpcpp_test.cc src/test_client.cc

@@ -1,7 +1,7 @@
 # The programs as a user starts them. Each name is a script in this folder.
 set(e2e_scripts etcdppctl_e2e readme_session operator_session many_lists idle_streams
   starts bad_flags wrong_data_dirs damaged_files full_disk failing_disk end_by_signal hostile_clients greedy_clients long_reads operator_view etcdctl_arguments hostile_http bad_calls http_endpoints
-  tls_ports
+  tls_ports tls_rotation tls_floods
   mvccdump_page
   restored_cluster archive_start volumes etcd_by_mistake
   cluster_commands cluster_starts cluster_view leader_changes failover file_commands make_mirror checks discovery corruption
@@ -16,7 +16,7 @@ if(TARGET etcdppctl AND TARGET etcdppd)
       WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
     set_tests_properties(${script} PROPERTIES TIMEOUT 300 LABELS "e2e")
   endforeach()
-  set_tests_properties(json_clients migrate volumes etcd_by_mistake beside_etcd rolling_upgrade PROPERTIES SKIP_RETURN_CODE 77)
+  set_tests_properties(json_clients migrate tls_floods volumes etcd_by_mistake beside_etcd rolling_upgrade PROPERTIES SKIP_RETURN_CODE 77)
   # They build the real etcd's programs, as the suites of tests/interop do.
   set_tests_properties(disasters PROPERTIES TIMEOUT 900)
   set_tests_properties(mvccdump_page PROPERTIES ENVIRONMENT "INTEROP_BUILD=${CMAKE_BINARY_DIR}/interop" RESOURCE_LOCK interop TIMEOUT 900 SKIP_RETURN_CODE 77)

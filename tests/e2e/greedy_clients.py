@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Small requests for watches, leases and hashes that ask for much memory or work, from clients that do not read the answers.
 
-usage: greedy_clients.py <etcdppctl> <etcdppd>
+usage: greedy_clients.py <etcdppctl> <etcdppd> [--tls]
 """
 
 import json
@@ -15,8 +15,9 @@ import urllib.request
 
 sys.dont_write_bytecode = True
 from local_cluster import text
-from member import Member, check, check_equal, end, wait_until
+from member import check, check_equal, end, wait_until
 from members import metric
+from over_tls import Member
 from raw_calls import PUT, Call, fields, first, memory_mb, number, part, put_request, txn_request
 from sides.slow_readers import DATA, SlowCall, frame
 

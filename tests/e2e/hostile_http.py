@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Clients that make the server hold or do as much as they can, while an honest one puts and reads.
 
-usage: hostile_http.py <etcdppctl> <etcdppd> [--only WORD] [--seconds N] [--runs N]
+usage: hostile_http.py <etcdppctl> <etcdppd> [--only WORD] [--seconds N] [--runs N] [--tls]
 
 Each attack runs for a moment against a member of its own. What must hold: the member lives, its memory stays within 100 MB of what
 it takes idle, and the honest client gets its answers. Its longest wait is printed, and fails the test only beyond a second,
@@ -24,7 +24,8 @@ from multiprocessing import Event, Pipe, Process
 sys.dont_write_bytecode = True
 import member
 from frames import PREFACE, SETTINGS, call_headers, frame, literal, message, request_headers, varint
-from member import Member, check, free_port
+from member import check, free_port
+from over_tls import Member, secured
 
 MOST_GROWTH_MB = 100  # the median of several runs
 MOST_GROWTH_MB_ONCE = 130
@@ -86,6 +87,7 @@ class Crowd:
         if not reads:
             s.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
         s.connect(("127.0.0.1", self.port))
+        s = secured(s)
         s.setblocking(False)
         self.sockets.append(s)
         self.selector.register(s, selectors.EVENT_WRITE | (selectors.EVENT_READ if reads else 0), [memoryview(first), memoryview(again)])
@@ -292,7 +294,7 @@ def attack(server, how, seconds, idle_mb):
 def descriptors(options, work):
     """Connections of two ports together leave the log and the database what they need, and the log says so once for each."""
     hard, ports = resource.getrlimit(resource.RLIMIT_NOFILE)[1], [free_port(), free_port()]
-    server = Member(options.ctl, options.server, os.path.join(work, "descriptors"), {"--listen-client-urls": ",".join(f"http://127.0.0.1:{p}" for p in ports)},
+    server = member.Member(options.ctl, options.server, os.path.join(work, "descriptors"), {"--listen-client-urls": ",".join(f"http://127.0.0.1:{p}" for p in ports)},
                     port=ports[0], preexec=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (256, hard))).must_be_ready()
     crowd = []
     for port in ports * 200:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Many clients ask for long answers and read nothing. Other clients must not notice them.
 
-usage: idle_streams.py <etcdppctl> <etcdppd> [--clients N] [--keys N]
+usage: idle_streams.py <etcdppctl> <etcdppd> [--clients N] [--keys N] [--tls]
 
 Each client has its own connection, with a Range, a RangeStream, a Snapshot or a Watch from the first revision. Meanwhile, a
 physical compaction, a snapshot and single reads must work, and the server's memory must stay limited. A client that loses its
@@ -23,7 +23,8 @@ import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from member import Member, check, end  # noqa: E402
+from member import check, end  # noqa: E402
+from over_tls import Member  # noqa: E402
 from sides import slow_readers  # noqa: E402
 
 PREFIX = b"list/"

@@ -154,7 +154,7 @@ class Node {
 
   explicit Node(raft::NodeId self, std::uint16_t port = 0, const std::function<void(Node&)>& prepare = {}) : id(self) {
     if (prepare) prepare(*this);
-    auto opened = net::Listener::open("http://127.0.0.1:" + std::to_string(port), threads, {nullptr, &http}, limits, logger);
+    auto opened = net::Listener::open(url_at(port), threads, {nullptr, &http}, limits, logger, {.tls = tls, .check_address = true});
     REQUIRE_MESSAGE(opened, opened.error().message());
     listener = std::move(*opened);
     transport::Transport::Options options;
@@ -162,6 +162,7 @@ class Node {
     options.cluster_id = kCluster;
     options.peer_urls = {url()};
     options.logger = &logger;
+    options.tls = tls;
     transport.emplace(options, threads[0], member);
     transport->serve(http);
     client = std::make_unique<net::HttpClient>(threads[0]);
@@ -176,7 +177,8 @@ class Node {
     threads.stop();
   }
 
-  std::string url() const { return "http://127.0.0.1:" + std::to_string(listener->port()); }
+  std::string url_at(std::uint16_t port) const { return (tls ? "https://127.0.0.1:" : "http://127.0.0.1:") + std::to_string(port); }
+  std::string url() const { return url_at(listener->port()); }
   bool has_streams(std::size_t count) const {
     return eventually([&] { return logger.count("established TCP streaming connection with remote peer") >= count; });
   }
@@ -187,6 +189,7 @@ class Node {
   const raft::NodeId id;
   base::SystemClock clock;
   CountingLogger logger;
+  std::shared_ptr<net::Tls> tls;  ///< `prepare` may set it
   RecordingMember member;
   net::Limits limits = transport::Transport::listener_limits();
   net::HttpServer http;

@@ -1,5 +1,6 @@
 #include "certificate.h"
 
+#include <openssl/bn.h>
 #include <openssl/core_names.h>
 #include <openssl/pem.h>
 
@@ -19,6 +20,7 @@ namespace {
 
 constexpr std::size_t kLongestShown = 256;
 constexpr int kLeastRsaBits = 1024;
+constexpr int kMostExponentBits = 31;
 
 constexpr std::array kHandledExtensions = {NID_key_usage,         NID_basic_constraints,       NID_subject_alt_name,
                                            NID_name_constraints,  NID_crl_distribution_points, NID_policy_constraints,
@@ -187,6 +189,11 @@ std::string Certificate::pem() const {
 
 std::string unusable_key(const EVP_PKEY* key) {
   if (key != nullptr && EVP_PKEY_is_a(key, "RSA")) {
+    BIGNUM* exponent = nullptr;
+    EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_RSA_E, &exponent);
+    const Owned<BIGNUM, BN_free> owned(exponent);
+    // With a huge exponent, checking a signature would cost as much as making one.
+    if (!owned || BN_num_bits(exponent) > kMostExponentBits) return "an RSA key whose public exponent is too large";
     const int bits = EVP_PKEY_get_bits(key);
     return bits >= kLeastRsaBits ? "" : "an RSA key of only " + std::to_string(bits) + " bits";
   }

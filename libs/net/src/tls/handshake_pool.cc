@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <string>
+#include <system_error>
 #include <utility>
 
 namespace etcdpp::net {
@@ -13,28 +14,38 @@ std::shared_ptr<HandshakePool> HandshakePool::shared() {
   static std::weak_ptr<HandshakePool> known;
   const std::lock_guard lock(mutex);
   std::shared_ptr<HandshakePool> pool = known.lock();
-  if (!pool) known = pool = std::make_shared<HandshakePool>();
+  if (!pool)
+    known = pool = std::make_shared<HandshakePool>(std::clamp(std::thread::hardware_concurrency() / 2, 1u, 4u));
   return pool;
 }
 
 HandshakePool::~HandshakePool() {
+  std::vector<std::thread> threads;
   {
     const std::lock_guard lock(mutex_);
     stopping_ = true;
+    threads.swap(threads_);
   }
   has_steps_.notify_all();
-  for (std::thread& thread : threads_) thread.join();
+  for (std::thread& thread : threads) thread.join();
+}
+
+void HandshakePool::start() {
+  const std::lock_guard lock(mutex_);
+  while (threads_.size() < most_threads_) {
+    try {
+      threads_.emplace_back([this, name = "tls-" + std::to_string(threads_.size())] {
+        ::pthread_setname_np(::pthread_self(), name.c_str());
+        work();
+      });
+    } catch (const std::system_error&) {
+      return;
+    }
+  }
 }
 
 void HandshakePool::run(Step step) {
-  std::call_once(started_, [this] {
-    for (unsigned i = 0; i < std::clamp(std::thread::hardware_concurrency() / 2, 1u, 4u); ++i) {
-      threads_.emplace_back([this, i] {
-        ::pthread_setname_np(::pthread_self(), ("tls-" + std::to_string(i)).c_str());
-        work();
-      });
-    }
-  });
+  start();
   {
     const std::lock_guard lock(mutex_);
     const std::size_t rank = (step.urgent ? 0 : 2) + (step.begun ? 0 : 1);
@@ -50,7 +61,7 @@ void HandshakePool::forget(const void* owner) {
 }
 
 std::deque<HandshakePool::Step>* HandshakePool::next_queue() {
-  const std::size_t first = steps_ % 4 == 3 ? 2 : 0;
+  const std::size_t first = last_was_urgent_ ? 2 : 0;
   for (std::size_t i = 0; i < queues_.size(); ++i) {
     if (auto& queue = queues_[(first + i) % queues_.size()]; !queue.empty()) return &queue;
   }
@@ -65,9 +76,11 @@ void HandshakePool::work() {
       has_steps_.wait(lock, [this]() ETCDPP_WITH_LOCK(mutex_) { return stopping_ || next_queue() != nullptr; });
       if (stopping_) return;
       std::deque<Step>& queue = *next_queue();
-      step = std::move(queue.front());
-      queue.pop_front();
-      ++steps_;
+      const bool newest = !queue.front().begun && std::exchange(newest_next_, !newest_next_);
+      const auto place = newest ? queue.end() - 1 : queue.begin();
+      step = std::move(*place);
+      queue.erase(place);
+      last_was_urgent_ = step.urgent;
       running_.push_back(step.owner);
     }
     std::exchange(step.work, nullptr)();

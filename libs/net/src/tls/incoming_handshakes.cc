@@ -198,7 +198,7 @@ void IncomingHandshakes::give_out_places() {
   if (std::exchange(giving_out_, true)) return;
   while (!waiting_.empty() && (free_places_ > 0 || !slow_.empty())) {
     if (free_places_ == 0) slow_.front()->lose_place();
-    waiting_.back()->take_place();
+    (std::exchange(newest_next_, !newest_next_) ? waiting_.back() : waiting_.front())->take_place();
   }
   giving_out_ = false;
 }

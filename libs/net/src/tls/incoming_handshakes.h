@@ -17,8 +17,8 @@ struct ListenerCore;
 ///
 /// A silent socket costs only its deadline. From its first byte on, a handshake needs one of a limited number of
 /// places, because OpenSSL holds about 60 KB for it. If all are taken, a handshake whose client has let it wait for
-/// Limits::handshake_patience loses its place. The newest socket gets the next place, so a crowd of stalled ones does
-/// not keep an honest client waiting.
+/// Limits::handshake_patience loses its place. The oldest and the newest of the waiting sockets take turns in getting a
+/// place, so nobody starves, and a crowd of stalled ones does not keep a client waiting that comes after them.
 ///
 /// Threads: the I/O thread. Ownership: the core owns this object.
 class IncomingHandshakes {
@@ -42,6 +42,7 @@ class IncomingHandshakes {
   List waiting_;        // for a place
   List placed_;
   List slow_;  // these have a place too
+  bool newest_next_ = false;
   bool giving_out_ = false;
 };
 

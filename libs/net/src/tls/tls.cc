@@ -35,6 +35,7 @@ base::Result<std::shared_ptr<Tls>> Tls::load(TlsSettings settings, base::Logger&
   }
   auto state = std::make_unique<State>(std::move(settings), logger);
   ETCDPP_TRY(state->files.load());
+  if (state->settings->certificate.given()) state->pool->start();
   return std::shared_ptr<Tls>(new Tls(std::move(state)));
 }
 

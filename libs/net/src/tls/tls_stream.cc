@@ -110,7 +110,10 @@ TlsStream::Progress TlsStream::shake_hands() {
   if (!unsent_.empty()) return Progress::kWantsWrite;
   if (!established_) return Progress::kWantsRead;
   has_unread_ = SSL_has_pending(ssl_.get()) == 1;
+  // No session is resumed, so the certificates would only take memory.
   SSL_certs_clear(ssl_.get());
+  STACK_OF(X509)* const chain = SSL_get_peer_cert_chain(ssl_.get());
+  while (sk_X509_num(chain) > 0) X509_free(sk_X509_pop(chain));
   return Progress::kDone;
 }
 

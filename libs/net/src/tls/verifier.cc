@@ -64,8 +64,7 @@ std::string may_not_sign(const Certificate& parent, bool trusted, std::size_t be
   if (const long most = X509_get_pathlen(x509); most >= 0 && below - 1 > static_cast<std::size_t>(most)) {
     return "allows only " + std::to_string(most) + " intermediates below it (pathlen)";
   }
-  const std::string key = unusable_key(X509_get0_pubkey(x509));
-  return key.empty() ? key : "has " + key;
+  return {};
 }
 
 /// Looks for a chain from the leaf to a trusted certificate, depth first.
@@ -119,7 +118,10 @@ class ChainSearch {
                                      OBJ_nid2ln(X509_get_signature_nid(x509_of(child))) + "; sign it with SHA-256");
     }
     EVP_PKEY* const key = X509_get0_pubkey(x509_of(parent));
-    if (key == nullptr || X509_verify(x509_of(child), key) != 1) {
+    if (const std::string why = unusable_key(key); !why.empty()) {
+      return unknown(kOtherKey, "the issuer, " + parent.description() + ", has " + why);
+    }
+    if (X509_verify(x509_of(child), key) != 1) {
       return unknown(kOtherKey, child.description() + " was not signed by the CA of that name among " +
                                     (trusted ? demands_.trusted_name : "the presented certificates") +
                                     "; it comes from another CA with the same name");

@@ -79,8 +79,8 @@ struct CertificateExpiry {
 /// resumed, so each new connection is judged by the present files. The log names the cause of failed handshakes, with a
 /// rate limit.
 ///
-/// Threads: any. Handshakes run in a pool of threads named `tls-N`, which the whole process shares. They start with the
-/// first handshake. Ownership: the logger must outlive this object.
+/// Threads: any. Handshakes run in a pool of threads named `tls-N`, which the whole process shares. Ownership:
+/// the logger must outlive this object.
 class Tls {
  public:
   /// Reads and checks the files. The errors (Errc::kBadTlsFile, Errc::kBadTlsSettings) name the flag and the file. What
