@@ -45,8 +45,10 @@ log-outputs: [stderr]
 # may.
 cors:
 
-# The following settings belong to features that etcdppd does not have yet. It names them in its log, and starts.
+# This belongs to a feature that etcdppd does not have. If it is set, etcdppd names it in its log, and starts.
 enable-pprof: false
+
+# The certificates for https and unixs URLs. With a trusted-ca-file, the other side must have a certificate from it.
 client-transport-security:
   cert-file:
   key-file:
