@@ -68,6 +68,10 @@ def main():
             member.ctl("put", key, config_map(word, secret=True))
         code, text = member.ctl("history", key, "-w", "yaml")
         check("the contents of Secrets are starred", code == 0 and "aHVudGVy" not in text and "***" in text, text)
+        for flags in (["--full"], ["--full", "--prefix"], []):
+            code, text = member.ctl("history", key, *flags)
+            check(f"a table stars them too, with {flags}", code == 0 and "aHVudGVy" not in text and "***" in text, text)
+        check("a table shows them on request", "aHVudGVyMg==" in member.ctl("history", key, "--full", "--show-secrets")[1])
         check("unless somebody asks for them", "aHVudGVyMg==" in member.ctl("history", key, "-w", "yaml", "--show-secrets")[1])
         check_equal("a format that does not exist here", member.ctl("history", "a", "-w", "fields"), (4, "Error: fields not supported as output format\n"))
         check_equal("no key", member.ctl("history"), (128, "Error: history needs one argument, the key\n"))

@@ -10,6 +10,7 @@
 #include <etcdpp/base/progress_bar.h>
 
 #include "command.h"
+#include "offline_failure.h"
 #include "record_format.h"
 #include "scratch_directory.h"
 #include "session.h"
@@ -54,10 +55,10 @@ base::Result<Attempt> plan_from(const Source& source, const Wish& wish, Target& 
   ETCDPP_ASSIGN(Present present, target.look_up(keys_for_choice(past, reading.span)));
   auto choice = choose(past, reading.span, present);
   if (!choice) {
-    for (const std::string& doubt : reading.doubts) choice.error() += "\n" + base::printable(doubt);
+    for (const std::string& doubt : reading.doubts) choice.error() += "\n" + readable_message(doubt);
     return Attempt(std::unexpect, choice.error());
   }
-  for (const std::string& doubt : reading.doubts) choice->remarks.push_back(base::printable(doubt));
+  for (const std::string& doubt : reading.doubts) choice->remarks.push_back(readable_message(doubt));
   ETCDPP_ASSIGN(present, target.look_up(keys_for_plan(*choice, wish)));
   ETCDPP_ASSIGN(const Leases leases, target.look_up(leases_for_plan(*choice)));
   return make_plan(*std::move(choice), wish, present, leases);
@@ -74,7 +75,7 @@ Outcome<Plan> best_plan(const std::vector<Source>& sources, const Wish& wish, Ta
   for (const Source& source : sources) {
     auto attempt = plan_from(source, wish, target);
     // An older source must not take the place of one that has failed, because its values may be stale.
-    if (!attempt) return failed(attempt.error());
+    if (!attempt) return client::is_status(attempt.error()) ? failed(attempt.error()) : failed_offline(attempt.error());
     if (!best || worth_of(*attempt) > worth_of(*best)) best = *std::move(attempt);
     if (worth_of(*best) == 2) break;
   }
@@ -85,11 +86,14 @@ Outcome<Plan> best_plan(const std::vector<Source>& sources, const Wish& wish, Ta
 Outcome<Plan> plan_from_files(const std::vector<std::string>& paths, const Wish& wish, Target& target,
                               const base::Clock& clock, base::ProgressBar& progress) {
   const char* const temporary = std::getenv("TMPDIR");
-  const std::string stem = std::string(temporary && *temporary ? temporary : "/tmp") + "/etcdppctl-";
-  const auto scratch = ScratchDirectory::create({.result = stem + std::to_string(::getpid()), .name = "undeleting"});
-  if (!scratch) return failed(scratch.error());
+  const std::string folder = temporary && *temporary ? temporary : "/tmp";
+  const auto scratch = ScratchDirectory::create(
+      {.result = folder + "/etcdppctl-" + std::to_string(::getpid()), .name = "undeleting", .inputs = paths});
+  if (!scratch)
+    return fail(kError, readable_message("no working copy can be made in " + folder + " (" +
+                                         scratch.error().code.message() + "); name another directory in TMPDIR"));
   const auto sources = file_sources(paths, wish, {base::posix_env(), clock, (*scratch)->path(), progress});
-  if (!sources) return failed(sources.error());
+  if (!sources) return failed_offline(sources.error());
   return best_plan(*sources, wish, target);
 }
 
