@@ -50,4 +50,5 @@ etcdpp_add_test(server_test
     src/auto_compactor_test.cc src/baton_test.cc src/bootstrap_test.cc src/membership_test.cc src/primary_lessor_test.cc src/range_selector_test.cc src/read_indexer_test.cc
     src/reader_pool_test.cc src/received_snapshot_test.cc src/replay_test.cc src/request_codec_test.cc src/service_manager_test.cc src/snapshot_recovery_test.cc src/cluster_version_test.cc src/standstill_test.cc src/state_comparison_test.cc src/membership_rules_test.cc src/network/corruption_checks_test.cc src/transfer_holds_test.cc src/free_memory_test.cc src/entry_decoder_test.cc src/apply/apply_test.cc src/apply_loop_test.cc src/rpc/write_conflicts_test.cc src/long_answer_test.cc src/txn_comparison_test.cc src/rpc/local_client_test.cc
     src/network/state_watch_test.cc
+    src/lone_survivor_test.cc
   DEPS etcdpp::server etcdpp::bolt etcdpp_test_support etcdpp::proto)

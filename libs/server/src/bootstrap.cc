@@ -225,7 +225,7 @@ base::Result<Bootstrapped> restart(const BootstrapOptions& o) {
     return base::Error(Errc::kNotSupportedYet, "the data directory belongs to a cluster with several members");
 
   if (o.config.force_new_cluster)
-    ETCDPP_TRY(remove_other_members(applied.membership, consistent_index, boot.member_id, *boot.log, opened.read, o.logger));
+    ETCDPP_TRY(remove_other_members(applied.membership, consistent_index, boot.member_id, *boot.log, opened.read, o.logger, o.config.effective_data_dir()));
 
   boot.snapshot_index = start.index;
   boot.raft_storage = std::make_unique<raft::MemoryStorage>();
