@@ -13,6 +13,7 @@ target_sources(etcdpp_ctl PRIVATE
   undelete/past.cc undelete/plan.cc undelete/report.cc undelete/target.cc)
 target_sources(etcdpp_ctl PRIVATE etcdutl_log.cc offline_failure.cc restored_commands.cc start_command.cc)
 target_sources(etcdpp_ctl PRIVATE cluster_problems.cc metric_sample.cc page_facts.cc silence.cc)
+target_sources(etcdpp_ctl PRIVATE recover_histories.cc recover_state.cc)
 target_include_directories(etcdpp_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(etcdpp_ctl PUBLIC etcdpp::client etcdpp::mvcc etcdpp::recovery etcdpp::server PRIVATE etcdpp::inspect etcdpp::kubernetes etcdpp::net etcdpp_options nlohmann_json::nlohmann_json)
 set_source_files_properties(utility_commands.cc PROPERTIES COMPILE_DEFINITIONS "ETCDPP_VERSION=\"${PROJECT_VERSION}\"")

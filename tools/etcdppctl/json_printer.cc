@@ -157,11 +157,29 @@ class JsonPrinter final : public Printer {
       }
       return member.str();
     });
+    const std::string histories = array(report.histories, [&report](const FoundHistory& history) {
+      Object object;
+      object.raw("directories", array(history.members, [&report](std::size_t member) { return json_quote(report.members[member].directory); }));
+      object.raw("lastTerm", std::to_string(history.reach.term)).raw("lastIndex", std::to_string(history.reach.index)).number("revision", history.revision);
+      object.boolean("restored", history.restored).boolean("forced", history.forced);
+      const bool chosen = !report.undecided() && history.standing == FoundHistory::Standing::kChosen;
+      object.boolean("chosen", chosen);
+      if (history.recoverable && !chosen) object.text("command", history.command);
+      return object.str();
+    });
+    if (report.undecided())
+      return line(Object()
+                      .raw("members", members)
+                      .raw("damage", array(report.damage(), json_quote))
+                      .raw("conflicts", array(report.conflicts, json_quote))
+                      .raw("histories", histories)
+                      .raw("inspections", array(report.inspections(), json_quote))
+                      .str());
     const std::string created = array(report.created, [](const NewDirectory& directory) {
       return Object().text("name", directory.name).text("directory", directory.path).text("command", directory.command).str();
     });
     return line(Object()
-                    .text("cluster", ctl::hex(report.members.front().cluster_id()))
+                    .text("cluster", ctl::hex(report.cluster_id()))
                     .raw("members", members)
                     .text("start", report.members[report.choice.member].directory)
                     .raw("damage", array(report.damage(), json_quote))
@@ -173,6 +191,8 @@ class JsonPrinter final : public Printer {
                     .number("hash", report.hash)
                     .boolean("dryRun", report.dry_run)
                     .raw("created", created)
+                    .raw("histories", histories)
+                    .raw("inspections", array(report.inspections(), json_quote))
                     .str());
   }
 

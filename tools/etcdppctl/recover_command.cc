@@ -1,18 +1,20 @@
 #include <algorithm>
 
-#include <etcdpp/backend/errc.h>
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/progress_bar.h>
+#include <etcdpp/base/shell_command.h>
 #include <etcdpp/config/initial_cluster.h>
 #include <etcdpp/inspect/database/files.h>
 #include <etcdpp/inspect/database/hash_of_file.h>
-#include <etcdpp/recovery/entries.h>
+#include <etcdpp/recovery/errc.h>
+#include <etcdpp/recovery/lineage.h>
 #include <etcdpp/recovery/restore.h>
-#include <etcdpp/server/replay.h>
 
 #include "command.h"
 #include "go_text.h"
+#include "recover_histories.h"
 #include "recover_report.h"
+#include "recover_state.h"
 #include "scratch_directory.h"
 #include "session.h"
 #include "start_command.h"
@@ -29,6 +31,9 @@ struct Wish {
   recovery::Format format = recovery::Format::kEtcdpp;
   std::uint64_t bump_revision = 0;
   bool dry_run = false;
+  bool output_existed = false;
+  /// The other flags that were given, with their values.
+  std::vector<std::pair<std::string, std::string>> given{};
 
   std::string directory_of(const std::string& name) const { return output + "/" + name + ".etcd"; }
 };
@@ -58,6 +63,10 @@ Outcome<Wish> read_wish(Session& session) {
             .format = format == "etcd" ? recovery::Format::kEtcd : recovery::Format::kEtcdpp,
             .bump_revision = static_cast<std::uint64_t>(flags.integer("bump-revision")),
             .dry_run = flags.boolean("dry-run")};
+  wish.output_existed = base::posix_env().exists(wish.output);
+  for (const char* name : {"initial-cluster", "initial-cluster-token"})
+    if (flags.changed(name)) wish.given.emplace_back(name, flags.text(name));
+  if (flags.changed("bump-revision")) wish.given.emplace_back("bump-revision", std::to_string(wish.bump_revision));
   for (const std::string& directory : session.arguments()) {
     wish.directories.push_back(without_slash(directory));
     if (std::ranges::count(wish.directories, wish.directories.back()) > 1) return fail(kBadArgs, base::printable(directory) + " is named twice");
@@ -72,9 +81,20 @@ Outcome<Wish> read_wish(Session& session) {
   return wish;
 }
 
-/// Such an error says nothing about the old cluster's files, so it is no reason to give up entries.
-bool is_fault_of_this_machine(const base::Error& error) {
-  return error.code == backend::Errc::kNoSpace || error.code.default_error_condition().category() == std::generic_category();
+/// The command line of this wish, for other directories or another format. Its output is a new name with this suffix.
+std::string command_line(const Wish& wish, const std::vector<std::string>& directories, const std::string& suffix, recovery::Format format) {
+  // An output that exists may be a volume, beside which nothing can be written.
+  const std::string stem = wish.output + (wish.output_existed ? "/" : "-") + suffix;
+  std::string output = stem;
+  for (int n = 2; base::posix_env().exists(output); ++n) output = stem + "." + std::to_string(n);
+  base::ShellCommand command("etcdppctl");
+  command.word("recover");
+  for (const std::string& directory : directories) command.path(directory);
+  command.flag("--output", output);
+  for (const auto& [name, value] : wish.given) command.flag("--" + name, value);
+  if (format == recovery::Format::kEtcd) command.flag("--format", "etcd");
+  if (wish.dry_run) command.word("--dry-run");
+  return command.text();
 }
 
 /// Does the work in a scratch directory. Only publish() writes to the output.
@@ -83,10 +103,10 @@ class Recovery {
   Recovery(const Wish& wish, ScratchDirectory& scratch, base::ProgressBar& progress) : wish_(wish), scratch_(scratch), progress_(progress) {}
 
   base::Result<RecoverReport> run() {
-    ETCDPP_ASSIGN(report_.members, recovery::survey(env_, wish_.directories, scratch_.path(), progress_));
-    ETCDPP_ASSIGN(report_.choice, recovery::choose(report_.members));
     report_.dry_run = wish_.dry_run;
-    ETCDPP_TRY(write_snapshot());
+    ETCDPP_TRY(find_histories());
+    if (!report_.undecided()) ETCDPP_TRY(write_snapshot());
+    if (report_.undecided()) return std::move(report_);
     ETCDPP_ASSIGN(const auto count, inspect::database::count_keys(env_, snapshot_, progress_));
     report_.keys = count.keys;
     report_.old_revision = count.revision;
@@ -112,44 +132,26 @@ class Recovery {
     };
   }
 
-  /// Writes the chosen database, with as many of the entries after it as can be applied.
-  base::Result<> write_snapshot() {
-    const recovery::Choice& choice = report_.choice;
-    if (choice.database) {
-      const auto copy = choice.salvage ? inspect::database::salvage_file : inspect::database::export_file;
-      ETCDPP_TRY(copy(env_, report_.members[choice.database->member].databases[choice.database->database].path, snapshot_, true, progress_));
+  base::Result<> find_histories() {
+    ETCDPP_ASSIGN(report_.members, recovery::survey_histories(env_, wish_.directories, scratch_.path(), progress_));
+    const recovery::Lineage lineage = recovery::find_lineage(report_.members);
+    report_.conflicts = lineage.conflicts;
+    report_.histories = found_histories(report_.members, lineage);
+    for (std::size_t i = 0; i < report_.histories.size(); ++i) {
+      std::vector<std::string> directories;
+      for (const std::size_t member : report_.histories[i].members) directories.push_back(wish_.directories[member]);
+      report_.histories[i].command = command_line(wish_, directories, "history-" + std::to_string(i + 1), wish_.format);
     }
-    if (choice.parts.empty()) return {};
-    const std::string directory = scratch_.path() + "/replay";
-    ETCDPP_TRY(apply_entries(directory));
-    return env_.remove_tree(directory);
-  }
-
-  base::Result<> apply_entries(const std::string& directory) {
-    const recovery::Choice& choice = report_.choice;
-    progress_.begin("applying entries", 0);
-    const auto opened = server::Replay::open({.env = env_, .clock = clock_, .directory = directory, .database = choice.database ? snapshot_ : ""});
-    if (!opened) return do_without_entries(opened.error());
-    server::Replay& replay = **opened;
-    base::Result<> applied;
-    for (const recovery::LogPart& part : choice.parts) {
-      const auto read = recovery::visit_entries(env_, *report_.members[part.member].log, part, progress_, [&](const raft::Entry& entry) { return applied = replay.apply(entry); });
-      if (!applied) break;
-      ETCDPP_TRY(read);
-    }
-    if (!applied && is_fault_of_this_machine(applied.error())) return applied;
-    const std::string result = snapshot_ + ".applied";
-    if (const auto saved = replay.save(result); !saved) return do_without_entries(saved.error());
-    if (!applied) report_.not_applied = {.first = replay.index() + 1, .why = applied.error().message()};
-    report_.user_changes = replay.user_changes();
-    return env_.rename(result, snapshot_);
-  }
-
-  /// A database to which no entry can be applied may still be good for a new cluster, for example if only its members are garbled.
-  base::Result<> do_without_entries(const base::Error& why) {
-    if (!report_.choice.database || is_fault_of_this_machine(why)) return why;
-    report_.not_applied = {.first = report_.choice.parts.front().first, .why = why.message()};
     return {};
+  }
+
+  /// Writes the last state of the history that reaches furthest, and compares the other histories with it.
+  base::Result<> write_snapshot() {
+    ETCDPP_ASSIGN(report_.choice, recovery::choose(report_.members));
+    ETCDPP_ASSIGN(const Rebuilt rebuilt, rebuild_state(report_.members, report_.choice, snapshot_, progress_));
+    report_.not_applied = rebuilt.not_applied;
+    report_.user_changes = rebuilt.user_changes;
+    return weigh_other_histories(report_, snapshot_, progress_);
   }
 
   base::Result<> restore(const std::string& name, const std::vector<config::Url>& urls, const std::string& token) {
@@ -171,6 +173,7 @@ class Recovery {
     report_.revision = restored.revision;
     report_.cleared_alarms = restored.cleared_alarms;
     report_.auth_needs_etcd = restored.auth_enabled && wish_.format == recovery::Format::kEtcdpp;
+    if (report_.auth_needs_etcd) report_.command_for_etcd = command_line(wish_, wish_.directories, "etcd", recovery::Format::kEtcd);
     return {};
   }
 
@@ -179,7 +182,7 @@ class Recovery {
   base::Result<std::string> choose_token() {
     if (!wish_.token.empty()) return wish_.token;
     ETCDPP_ASSIGN(const auto old, inspect::database::hash_of_file(env_, snapshot_, 0, progress_));
-    return "recovered-" + hex(report_.members.front().cluster_id()) + "-" + std::to_string(report_.choice.end.index) + "-" + std::to_string(old.hash);
+    return "recovered-" + hex(report_.cluster_id()) + "-" + std::to_string(report_.choice.end.index) + "-" + std::to_string(old.hash);
   }
 
   /// Gives the finished directories their names.
@@ -206,7 +209,9 @@ Outcome<> run_recover(Session& session) {
   const auto report = Recovery(*wish, **scratch, progress).run();
   progress.clear();
   if (!report) return fail(kError, base::printable(report.error().message()));
-  return session.printer->recovery(*report);
+  if (auto printed = session.printer->recovery(*report); !printed || !report->undecided()) return printed;
+  const base::Error undecided(recovery::Errc::kOtherCluster, report->conflicts.front() + ". Nothing was written; run the command for the history that you want back");
+  return fail(kError, base::printable(undecided.message()));
 }
 
 }  // namespace
@@ -221,6 +226,8 @@ Command recover_command() {
                      "Copy the directories of all members that you can still read to one machine, and name them all. They are only read.\n"
                      "The command shows what each of them has, and begins the new cluster with the last entry that any log has, and with\n"
                      "everything before it. What is damaged in one directory comes from the others.\n\n"
+                     "After a restore or --force-new-cluster, directories with the same ids can have different histories. The command then\n"
+                     "writes nothing, shows each history with the command that recovers it, and exits with 1.\n\n"
                      "The revision is raised, so that clients with a cache or a watch notice the difference. The working files need about\n"
                      "four times the size of the database beside --output, and disappear at the end. A log that was elsewhere\n"
                      "(--wal-dir) belongs in member/wal of the copy.",

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -14,6 +15,32 @@ struct NewDirectory {
   std::string name;
   std::string path;
   std::string command;
+};
+
+/// Directories that have one history (recovery/lineage.h), and what `recover` does with them.
+struct FoundHistory {
+  /// Indices in the survey.
+  std::vector<std::size_t> members{};
+  recovery::Place reach{};
+  /// That of the newest database, or 0.
+  std::int64_t revision = 0;
+  /// Its logs show that it began with a snapshot, or that a member was forced to go on alone.
+  bool restored = false;
+  bool forced = false;
+  /// A cluster can begin from these directories alone.
+  bool recoverable = false;
+  /// The command that does so. It is printed only for a history that is not chosen.
+  std::string command{};
+
+  enum class Standing {
+    kUnproven,         ///< nothing shows that the chosen history continues it
+    kChosen,           ///< the new cluster begins with it
+    kContained,        ///< the chosen history has passed through its last state
+    kPartlyContained,  ///< the same, but its last entries cannot be applied
+    kDifferent,        ///< its keys contradict those of the chosen history
+    kWreck,            ///< only damaged files are left of it, and they are not ahead
+  };
+  Standing standing = Standing::kUnproven;
 };
 
 /// What `recover` has found, decided and written. All texts are whole sentences.
@@ -39,7 +66,17 @@ struct RecoverReport {
   std::vector<NewDirectory> created{};
   bool dry_run = false;
   bool auth_needs_etcd = false;
+  /// If `auth_needs_etcd`: the same command with --format etcd.
+  std::string command_for_etcd{};
 
+  std::vector<FoundHistory> histories{};
+  /// Clauses that say why the operator must choose a history. If there are any, nothing is written, and only the members
+  /// and the histories have a meaning.
+  std::vector<std::string> conflicts{};
+  bool undecided() const { return !conflicts.empty(); }
+
+  /// That of the old cluster, or 0 if no directory tells it.
+  std::uint64_t cluster_id() const;
   /// A row for each directory, with the columns kRecoverHeadings.
   std::vector<std::vector<std::string>> rows() const;
   /// What is damaged or cannot be read.
@@ -48,6 +85,8 @@ struct RecoverReport {
   std::vector<std::string> reasons() const;
   /// What the cluster once had, or may have had, and the new one does not.
   std::vector<std::string> losses() const;
+  /// Commands for a shell that show more about the damage and the differences. They only read.
+  std::vector<std::string> inspections() const;
 };
 
 inline const std::vector<std::string> kRecoverHeadings{"DIRECTORY", "NAME", "ID", "LAST TERM", "LAST INDEX", "COMMITTED", "DB INDEX", "REVISION", "HASH", "STATE"};

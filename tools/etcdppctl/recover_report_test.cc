@@ -56,3 +56,12 @@ TEST_CASE("recover report: a dry run says what the command would write") {
   report.dry_run = false;
   CHECK(recover_text(report).find("\n  etcdppd --name m1\n") != std::string::npos);
 }
+
+TEST_CASE("recover report: commands keep their bytes, and name the damaged file") {
+  RecoverReport report = one_follower();
+  report.created = {{"m1", "récupéré/m1.etcd", "etcdppd --data-dir 'récupéré/m1.etcd'"}};
+  report.members[0].databases[0].path = "my data/db";
+  report.members[0].databases[0].state.damage = "page 7";
+  CHECK(recover_text(report).contains("\n  etcdppd --data-dir 'récupéré/m1.etcd'\n"));
+  CHECK(report.inspections() == std::vector<std::string>{"mvccdump verify 'my data/db'"});
+}

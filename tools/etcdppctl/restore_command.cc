@@ -5,6 +5,7 @@
 #include <etcdpp/base/rfc3339.h>
 #include <etcdpp/recovery/errc.h>
 #include <etcdpp/recovery/history.h>
+#include <etcdpp/recovery/lineage.h>
 #include <etcdpp/recovery/restore.h>
 
 #include "command.h"
@@ -86,6 +87,7 @@ base::Result<PastReport> find_state(const PastWish& wish, const recovery::Restor
   ETCDPP_ASSIGN(report.history, recovery::read_history(env, wish.paths, wish.state, how_much, scratch, progress));
   PastStates states(env, options.clock, report.history, scratch, progress);
   ETCDPP_ASSIGN(report.doubts, states.check_snapshots());
+  for (std::string& doubt : recovery::doubts_about_history(report.history.members)) report.doubts.push_back(std::move(doubt));
   if (wish.names_a_state()) {
     ETCDPP_ASSIGN(const PastTarget target, target_at(wish, report.history.times));
     ETCDPP_ASSIGN(report.point, states.make(target, options.snapshot));

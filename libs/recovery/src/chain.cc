@@ -35,6 +35,8 @@ std::pair<std::optional<std::size_t>, raft::Index> Chain::furthest_back(const Pl
   std::pair<std::optional<std::size_t>, raft::Index> best{std::nullopt, place.index};
   const auto consider = [&](std::size_t member) {
     if (!members_[member].log || log(member).term_of(place.index) != place.term) return;
+    // Another cluster with the same ids has the same first entries, and the same empty ones.
+    if (members_[member].history != members_[preferred].history && log(member).checksum_of(place.index) == 0) return;
     const raft::Index first = log(member).unbroken_from(place.index);
     if (!best.first || first < best.second) best = {member, first};
   };
@@ -51,7 +53,10 @@ raft::Term Chain::term_of(raft::Index index) const {
 
 std::vector<End> possible_ends(const std::vector<MemberFiles>& members) {
   std::vector<End> ends;
+  const auto is_blank = [](const MemberFiles& files) { return files.history == MemberFiles::kBlank; };
+  const bool all_blank = std::ranges::all_of(members, is_blank);
   for (std::size_t i = 0; i < members.size(); ++i) {
+    if (is_blank(members[i]) && !all_blank) continue;
     if (members[i].log) {
       const auto& runs = members[i].log->runs;
       for (std::size_t run = 0; run < runs.size(); ++run)

@@ -40,6 +40,8 @@ void find_disputes(base::Env& env, std::vector<MemberFiles>& members, base::Prog
     }
   }
   std::set<const DatabaseFacts*> outvoted;  // they have no say about later revisions
+  for (const DatabaseFacts* database : sound)
+    if (database->disputed) outvoted.insert(database);
   for (const std::int64_t revision : last_revisions) {
     std::map<std::int64_t, Parties> by_compaction;
     for (DatabaseFacts* database : sound) {

@@ -1,18 +1,15 @@
 #include <etcdpp/recovery/survey.h>
 
 #include <algorithm>
-#include <set>
 
-#include <etcdpp/base/crc32c.h>
 #include <etcdpp/inspect/log/records.h>
-#include <etcdpp/proto/raft_codec.h>
-#include <etcdpp/raft/conf_change_codec.h>
 #include <etcdpp/recovery/errc.h>
+#include <etcdpp/recovery/lineage.h>
 #include <etcdpp/wal/layout.h>
-#include <etcdpp/wal/record_data.h>
 #include <etcdpp/wal/wal.h>
 
 #include "disputes.h"
+#include "log_facts_reader.h"
 #include "look_at.h"
 #include "stopped_member.h"
 
@@ -20,81 +17,23 @@ namespace etcdpp::recovery {
 
 namespace {
 
-/// Collects the facts of a log from its records.
-class LogReader {
- public:
-  explicit LogReader(std::string path) { facts_.path = std::move(path); }
-
-  base::Result<> add(const wal::Record& record) {
-    switch (static_cast<wal::RecordType>(record.type)) {
-      case wal::RecordType::kMetadata:
-        if (const auto owner = wal::decode_metadata(record.data)) {
-          facts_.member_id = owner->node_id;
-          facts_.cluster_id = owner->cluster_id;
-        }
-        return {};
-      case wal::RecordType::kState:
-        if (const auto state = proto::decode_hard_state(record.data)) facts_.commit = state->commit;
-        return {};
-      case wal::RecordType::kSnapshot:
-        if (const auto marker = wal::decode_marker(record.data); marker && marker->index > 0 && first_marker_ == 0) first_marker_ = marker->index;
-        return {};
-      case wal::RecordType::kEntry:
-        if (const auto entry = proto::decode_entry(record.data)) add(*entry);
-        return {};
-      case wal::RecordType::kCrc: return {};
-    }
-    return {};
-  }
-
-  LogFacts finish() {
-    // Otherwise, the first leader's own entry comes before the first snapshot.
-    facts_.restored = first_marker_ > 0 && (first_normal_ == 0 || first_marker_ < first_normal_);
-    return std::move(facts_);
-  }
-
- private:
-  void add(const raft::Entry& entry) {
-    const Place place{entry.term, entry.index};
-    // A newer leader has replaced the entries from here on.
-    auto& runs = facts_.runs;
-    while (!runs.empty() && runs.back().first >= place.index) runs.pop_back();
-    if (!runs.empty() && runs.back().last >= place.index) {
-      runs.back().last = place.index - 1;
-      runs.back().checksums.resize(place.index - runs.back().first);
-    }
-    std::erase_if(facts_.changes, [&](const MemberChange& change) { return change.place.index >= place.index; });
-
-    if (!runs.empty() && runs.back().last + 1 == place.index && runs.back().term == place.term) runs.back().last = place.index;
-    else runs.push_back({place.index, place.index, place.term});
-    // Each member of a new cluster writes the first changes of members itself, and the programs may spell them differently.
-    runs.back().checksums.push_back(entry.type == raft::EntryType::kNormal ? base::crc32c(0, entry.data.view()) : 0);
-    if (entry.type == raft::EntryType::kNormal) {
-      if (first_normal_ == 0) first_normal_ = place.index;
-    } else if (const auto changes = raft::decode_conf_change(entry)) {
-      for (const auto& change : changes->changes) facts_.changes.push_back({place, change.type, change.node_id});
-    }
-  }
-
-  LogFacts facts_;
-  raft::Index first_marker_ = 0;
-  raft::Index first_normal_ = 0;
-};
-
 base::Result<LogFacts> read_log(base::Env& env, const std::string& directory, const std::string& scratch, base::ProgressBar& progress) {
   namespace log = inspect::log;
   progress.begin("reading " + directory, 0);
   const log::DumpHooks hooks{.progress = [&](std::uint64_t done, std::uint64_t total) { progress.set(done, total); }, .settle = {}, .wait = {}};
-  const auto read = [&](const std::string& path, LogReader& reader) {
-    return log::read_records(env, path, hooks, [&](const wal::Record& record) { return reader.add(record); });
+  const auto read = [&](const std::string& path, LogFactsReader& reader) {
+    return log::read_records(env, path, hooks, [&](const wal::Record& record) -> base::Result<> {
+      reader.add(record);
+      return {};
+    });
   };
-  LogReader reader(directory);
+  LogFactsReader reader(directory);
   ETCDPP_ASSIGN(const log::LogEnd end, read(directory, reader));
   if (end.ending == log::Ending::kIntact || end.ending == log::Ending::kContradiction) return reader.finish();
   // This also brings back what is behind the damage.
   const std::string paths[] = {directory};
   ETCDPP_TRY(log::salvage(env, paths, scratch, {}, hooks, [](base::BytesView) { return true; }));
-  LogReader salvaged(scratch);
+  LogFactsReader salvaged(scratch);
   ETCDPP_TRY(read(scratch, salvaged));
   LogFacts facts = salvaged.finish();
   facts.damage = end.text;
@@ -117,39 +56,13 @@ std::vector<std::string> databases_in(base::Env& env, const std::string& directo
   return found;
 }
 
-/// The members that the files name.
-std::set<std::uint64_t> named_members(const MemberFiles& files) {
-  std::set<std::uint64_t> ids;
-  if (files.log && files.log->member_id != 0) ids.insert(files.log->member_id);
-  for (const DatabaseFacts& database : files.databases)
-    for (const auto& member : database.state.members) ids.insert(member.id);
-  return ids;
-}
-
-bool share_members(const MemberFiles& a, const MemberFiles& b) {
-  const std::set<std::uint64_t> ids = named_members(a);
-  return std::ranges::any_of(named_members(b), [&ids](std::uint64_t id) { return ids.contains(id); });
-}
-
-/// Two logs of one cluster have the same entry wherever they have the same index and term.
-std::optional<Place> first_difference(const LogFacts& a, const LogFacts& b) {
-  for (const TermRun& mine : a.runs) {
-    for (const TermRun& other : b.runs) {
-      if (mine.term != other.term) continue;
-      const raft::Index end = std::min(mine.first + mine.checksums.size(), other.first + other.checksums.size());
-      for (raft::Index index = std::max(mine.first, other.first); index < end; ++index)
-        if (mine.checksums[index - mine.first] != other.checksums[index - other.first]) return Place{mine.term, index};
-    }
-  }
-  return std::nullopt;
-}
-
 }  // namespace
 
 Places places_in_data_directory(base::Env& env, const std::string& directory) { return {directory, wal::wal_directory(directory), databases_in(env, directory)}; }
 
 base::Result<MemberFiles> look_at(base::Env& env, const Places& places, Running running, const std::string& scratch, base::ProgressBar& progress) {
   MemberFiles files{.directory = places.directory, .log = {}, .databases = {}, .unreadable = {}};
+  files.diverged = env.exists(wal::member_directory(places.directory) + "/DIVERGED");
   const base::Error refused(Errc::kRunning, places.directory + ": stop the member first, or name a copy of its directory");
   if (running == Running::kRefuse && is_running(env, places.log)) return refused;
   if (wal::exists(env, places.log)) {
@@ -162,7 +75,7 @@ base::Result<MemberFiles> look_at(base::Env& env, const Places& places, Running 
     else if (state->in_use && running == Running::kRefuse) return refused;
     else if (state->in_use) files.unreadable.push_back("The database " + path + " is not used, because a member writes to it.");
     // A start that was refused has left an empty one.
-    else if (state->consistent_index > 0 || !state->members.empty() || !state->damage.empty()) files.databases.push_back({path, *state});
+    else if (state->consistent_index > 0 || !state->members.empty() || !state->damage.empty()) files.databases.push_back({.path = path, .state = *state, .disputed = files.diverged});
   }
   progress.clear();
   return files;
@@ -179,6 +92,17 @@ raft::Term LogFacts::term_of(raft::Index index) const {
   return 0;
 }
 
+std::uint32_t LogFacts::checksum_of(raft::Index index) const {
+  for (const TermRun& run : runs)
+    if (run.first <= index && index - run.first < run.checksums.size()) return run.checksums[index - run.first];
+  return 0;
+}
+
+bool LogFacts::begins_with_restore() const {
+  // A member that got a snapshot from its leader before any entry looks restored too, but has a gap.
+  return restored && !runs.empty() && runs.front().first == 1 && (runs.size() == 1 || runs[1].first == runs[0].last + 1);
+}
+
 raft::Index LogFacts::unbroken_from(raft::Index index) const {
   raft::Index first = index;
   for (auto run = runs.rbegin(); run != runs.rend(); ++run) {
@@ -187,6 +111,12 @@ raft::Index LogFacts::unbroken_from(raft::Index index) const {
     first = run->first;
   }
   return first;
+}
+
+Place MemberFiles::reach() const {
+  Place highest = log ? log->end().value_or(Place{}) : Place{};
+  for (const DatabaseFacts& database : databases) highest = std::max(highest, database.place());
+  return highest;
 }
 
 std::uint64_t MemberFiles::member_id() const {
@@ -208,29 +138,7 @@ const DatabaseFacts* MemberFiles::newest_database() const {
   return newest == databases.end() ? nullptr : &*newest;
 }
 
-base::Result<> check_one_cluster(const std::vector<MemberFiles>& members) {
-  for (std::size_t i = 1; i < members.size(); ++i) {
-    const MemberFiles &first = members[0], &other = members[i];
-    const std::uint64_t a = first.cluster_id(), b = other.cluster_id();
-    // Without its log, the directory of an etcd member does not tell its cluster. Its list of members does.
-    if (a == b ? a != 0 || share_members(first, other) : (a == 0 || b == 0) && share_members(first, other)) {
-      for (std::size_t j = 0; j < i; ++j) {
-        const auto place = members[j].log && other.log ? first_difference(*members[j].log, *other.log) : std::nullopt;
-        if (!place) continue;
-        return base::Error(Errc::kOtherCluster, members[j].directory + " and " + other.directory + " have different entries with the index " + std::to_string(place->index) + " of term " +
-                                                    std::to_string(place->term) + ", although both belong to cluster " + base::hex(a) + ". So two clusters have been started from one snapshot, or one by --force-new-cluster. Name only the "
-                                                    "directories of one, and then recover the other into another --output; the two get different ids");
-      }
-      continue;
-    }
-    const auto name = [](std::uint64_t id) { return id == 0 ? std::string("another one") : base::hex(id); };
-    return base::Error(Errc::kOtherCluster, first.directory + " belongs to cluster " + name(a) + ", and " + other.directory + " to " + name(b) +
-                                                "; name only the directories of the cluster that you want back");
-  }
-  return {};
-}
-
-base::Result<std::vector<MemberFiles>> survey(base::Env& env, const std::vector<std::string>& directories, const std::string& scratch, base::ProgressBar& progress) {
+base::Result<std::vector<MemberFiles>> survey_histories(base::Env& env, const std::vector<std::string>& directories, const std::string& scratch, base::ProgressBar& progress) {
   std::vector<MemberFiles> members;
   for (const std::string& directory : directories) {
     ETCDPP_ASSIGN(MemberFiles files, look_at(env, places_in_data_directory(env, directory), Running::kRefuse, scratch + "/log-" + std::to_string(members.size()), progress));
@@ -238,8 +146,18 @@ base::Result<std::vector<MemberFiles>> survey(base::Env& env, const std::vector<
       return base::Error(Errc::kNoData, directory + " has neither a log (member/wal) nor a database (member/etcdpp/data.lmdb or member/snap/db); name the directory that was the member's --data-dir");
     members.push_back(std::move(files));
   }
+  const Lineage lineage = find_lineage(members);
+  for (MemberFiles& files : members) files.history = MemberFiles::kBlank;
+  for (std::size_t history = 0; history < lineage.histories.size(); ++history)
+    for (const std::size_t member : lineage.histories[history]) members[member].history = std::min(members[member].history, history);
+  // Databases of different histories have no say about each other.
+  if (lineage.conflicts.empty()) find_disputes(env, members, progress);
+  return members;
+}
+
+base::Result<std::vector<MemberFiles>> survey(base::Env& env, const std::vector<std::string>& directories, const std::string& scratch, base::ProgressBar& progress) {
+  ETCDPP_ASSIGN(auto members, survey_histories(env, directories, scratch, progress));
   ETCDPP_TRY(check_one_cluster(members));
-  find_disputes(env, members, progress);
   return members;
 }
 

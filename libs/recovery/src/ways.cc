@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <etcdpp/recovery/lineage.h>
+
 #include "chain.h"
 
 namespace etcdpp::recovery {
@@ -13,6 +15,15 @@ std::vector<LogPart> cut_behind(std::vector<LogPart> parts, raft::Index last) {
   while (!parts.empty() && parts.back().first > last) parts.pop_back();
   if (!parts.empty()) parts.back().last = std::min(parts.back().last, last);
   return parts;
+}
+
+/// Whether these entries may follow a database of `owner`. If its own log has its last entry, a log that continues it overlaps with that
+/// one, and so has the same history.
+bool may_follow(const std::vector<MemberFiles>& members, const Lineage& lineage, std::size_t owner, const Place& applied, const std::vector<LogPart>& parts) {
+  if (parts.empty() || parts.front().member == owner || !members[owner].log || members[owner].log->term_of(applied.index) == 0) return true;
+  return std::ranges::any_of(lineage.histories, [&](const std::vector<std::size_t>& history) {
+    return std::ranges::binary_search(history, owner) && std::ranges::binary_search(history, parts.front().member);
+  });
 }
 
 }  // namespace
@@ -35,14 +46,15 @@ std::vector<Way> find_ways(const std::vector<MemberFiles>& members) {
     return std::nullopt;
   };
 
+  const Lineage lineage = find_lineage(members);
   std::vector<Way> ways;
   if (auto parts = entries_after(0, [](const Chain& chain) { return chain.first() == 1 && !chain.oldest().restored; })) ways.push_back({.database = {}, .begin = {}, .revision = 1, .parts = *std::move(parts)});
   for (std::size_t member = 0; member < members.size(); ++member) {
     for (std::size_t i = 0; i < members[member].databases.size(); ++i) {
       const DatabaseFacts& database = members[member].databases[i];
-      if (!database.state.damage.empty()) continue;
+      if (!database.state.damage.empty() || members[member].diverged) continue;
       const Place begin = database.place();
-      auto parts = entries_after(begin.index, [&begin](const Chain& chain) { return chain.continues(begin); });
+      auto parts = entries_after(begin.index, [&](const Chain& chain) { return chain.continues(begin) && may_follow(members, lineage, member, begin, chain.after(begin.index)); });
       ways.push_back({.database = DatabaseChoice{member, i}, .begin = begin, .revision = database.state.revision, .parts = std::move(parts).value_or(std::vector<LogPart>())});
     }
   }

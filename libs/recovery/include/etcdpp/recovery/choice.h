@@ -36,6 +36,8 @@ struct Choice {
   std::vector<LogPart> parts;
   /// The highest place that any of the files has. If it is above `end`, entries between the two are missing everywhere.
   Place newest;
+  /// No entry proves that the database and the log have one history. It is used because the log's own history has no sound start.
+  bool borrowed = false;
 };
 
 /// Decides from which files a cluster begins again. This is pure: the same survey gives the same choice.
@@ -43,8 +45,9 @@ struct Choice {
 /// The most up-to-date log wins, as in an election of raft. All its entries count, even those that the member did not know to be
 /// committed, because an acknowledged write may be among them. (`--force-new-cluster` would drop them.) If two logs have the same entry,
 /// they agree in everything before it. So an entry that one log has lost comes from another one, and any database of the cluster fits if
-/// the entries after it are there. The preferred start is a sound database, then a log from entry 1, then a disputed database, and last a
-/// damaged one. If no start reaches the last entry without a gap, the next best end is tried.
+/// the entries after it are there. The preferred start is a sound database, then a log from entry 1, then a disputed database, then a
+/// borrowed one, and last a damaged one. If no start reaches the last entry without a gap, the next best end is tried.
+/// The directories must not contradict each other (lineage.h). Blank ones are used only if there are no others.
 /// Errors: kNoData if there is nothing to begin with.
 base::Result<Choice> choose(const std::vector<MemberFiles>& members);
 
@@ -52,10 +55,18 @@ base::Result<Choice> choose(const std::vector<MemberFiles>& members);
 struct Completeness {
   /// The number of voters after the last entry, or after the last committed entry if the survey has too few logs of those voters.
   std::size_t voters = 0;
-  /// How many of these voters have an undamaged log in the survey.
+  /// How many of these voters have a witness in the survey: an undamaged log of the chosen history, of which no newer state is known.
   std::size_t logs = 0;
+  /// Why an undamaged log is no witness, in whole sentences.
+  std::vector<std::string> not_counted{};
+  /// Events after which even a majority of the logs may lack a write, in whole sentences: a member lost its data, or was forced to go
+  /// on alone.
+  std::vector<std::string> breaches{};
+
   /// Every majority that can have acknowledged a write has one of these logs.
-  bool certain() const { return voters > 0 && logs + voters / 2 + 1 > voters; }
+  bool enough() const { return voters > 0 && logs + voters / 2 + 1 > voters; }
+  /// Nothing acknowledged is missing, provided that no directory is an older copy of its member's, which files cannot always show.
+  bool certain() const { return enough() && breaches.empty(); }
 };
 Completeness completeness(const std::vector<MemberFiles>& members, const Choice& choice);
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <compare>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -35,6 +36,20 @@ struct MemberChange {
   Place place;
   raft::ConfChangeType type = raft::ConfChangeType::kAddNode;
   std::uint64_t member_id = 0;
+  /// A start with --force-new-cluster has written it, so no other member has agreed.
+  bool forced = false;
+};
+
+/// The entry with which a member announces itself after each start.
+struct Announcement {
+  Place place;
+  std::uint64_t member_id = 0;
+};
+
+/// The indices from `first` to `last`.
+struct IndexRange {
+  raft::Index first = 0;
+  raft::Index last = 0;
 };
 
 /// A summary of the log of one member. Its entries are not held in memory.
@@ -54,8 +69,19 @@ struct LogFacts {
   bool partial = false;
   /// A description of the damage, or empty if the log is as a stopped member leaves it.
   std::string damage;
+  std::vector<Announcement> announcements{};
+  /// Wherever entries were overwritten, the first of the old ones.
+  std::vector<Place> replaced{};
+  /// Entries before a gap that were not committed when the gap began. A later `commit` says nothing about them.
+  std::vector<IndexRange> unconfirmed{};
+  /// The term in which the owner of this log first followed another member or got an entry. 0 if the log does not tell it.
+  raft::Term first_term = 0;
 
   std::optional<Place> end() const;
+  /// The checksum of an entry. It is 0 if the log does not have the entry, or if another cluster could have the same one.
+  std::uint32_t checksum_of(raft::Index index) const;
+  /// Whether the log still has its first entries, and shows that `snapshot restore` has written them.
+  bool begins_with_restore() const;
   /// The term of an entry, or 0 if the log does not have it.
   raft::Term term_of(raft::Index index) const;
   /// The lowest index from which the log has all entries up to `index`.
@@ -80,7 +106,15 @@ struct MemberFiles {
   std::vector<DatabaseFacts> databases;
   /// What cannot be read at all, in whole sentences.
   std::vector<std::string> unreadable;
+  /// The first history of find_lineage() that has this directory, or kBlank. Only survey() and survey_histories() set it.
+  std::size_t history = 0;
+  /// The member has found its data different from those of a majority. Its log is good, and its databases count as disputed.
+  bool diverged = false;
+  /// The `history` of a directory that has no key and no request of anybody. A member leaves it when it is started on an empty volume.
+  static constexpr std::size_t kBlank = ~std::size_t{0};
 
+  /// The highest place in the log and the databases.
+  Place reach() const;
   /// 0 if the files do not tell it.
   std::uint64_t member_id() const;
   std::uint64_t cluster_id() const;
@@ -93,10 +127,14 @@ struct MemberFiles {
 /// The directories are not changed. What can be read of a damaged log is copied into the directory `scratch`, which the caller has
 /// created and removes. Memory: four bytes for each entry, and the key index of one database. Threads: one.
 /// Errors: kRunning if a member uses a directory, kNoData if a directory has neither a log nor a database, kOtherCluster if two of the
-/// directories belong to different clusters, or to two that have begun with the same snapshot. The message names the directories.
+/// directories belong to different clusters, or to two with the same ids (check_one_cluster). The message names the directories.
 base::Result<std::vector<MemberFiles>> survey(base::Env& env, const std::vector<std::string>& directories, const std::string& scratch, base::ProgressBar& progress);
 
-/// Checks that all files belong to one cluster. The result of survey() has already passed this check.
+/// The same, but directories that contradict each other are no error. find_lineage() tells them apart.
+base::Result<std::vector<MemberFiles>> survey_histories(base::Env& env, const std::vector<std::string>& directories, const std::string& scratch, base::ProgressBar& progress);
+
+/// Checks that all files have the ids of one cluster, and that no two of them contradict each other (see lineage.h). The result of
+/// survey() has already passed this check. It does not prove that they have one history: doubts_about_history() tells that.
 base::Result<> check_one_cluster(const std::vector<MemberFiles>& members);
 
 }  // namespace etcdpp::recovery

@@ -25,7 +25,8 @@ struct Way {
 /// Returns all ways through these files, sorted by their starting points. This function is pure.
 ///
 /// If two logs contradict each other, the log that an election of raft would prefer wins. Outside the range of that log, an entry is
-/// used only if a member knew it to be committed. Damaged databases are left out.
+/// used only if a member knew it to be committed. A database is not continued with the log of another history (lineage.h).
+/// Damaged databases, and those of a diverged member, are left out.
 std::vector<Way> find_ways(const std::vector<MemberFiles>& members);
 
 }  // namespace etcdpp::recovery
