@@ -1,6 +1,7 @@
 etcdpp_add_library(client
   SOURCES src/client.cc src/connections.cc src/endpoint.cc src/errc.cc src/lease_keeper.cc src/retry.cc src/watch_book.cc src/watch_stream.cc
-  DEPS etcdpp::base etcdpp::messages
+    src/credentials.cc src/diagnosis.cc src/tls.cc
+  DEPS etcdpp::base etcdpp::net etcdpp::messages
   PRIVATE_DEPS etcdpp::stubs)
 
 etcdpp_add_test(client_test

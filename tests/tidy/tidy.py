@@ -31,7 +31,7 @@ ROOMS = {
     "net": {"base"},
     "gateway": {"base", "proto", "net"},
     "transport": {"base", "raft", "proto", "net"},
-    "client": {"base"},
+    "client": {"base", "net"},
 }
 ROOMS["server"] = set(ROOMS) - {"client", "inspect", "kubernetes", "recovery"}
 
@@ -44,7 +44,7 @@ FOREIGN = {
                  ("libs/proto", "libs/wal/src", "libs/inspect/src", "libs/gateway/src", "libs/server/src", "libs/client", "tools", "tests", "bench")),
     "a JSON library": (r"nlohmann/", ("libs/server/src", "libs/inspect/src", "libs/config/src", "libs/kubernetes/src", "tools", "tests", "bench")),
     "CLI11": (r"CLI/", ("tools", "tests", "bench")),
-    "yaml-cpp": (r"yaml-cpp/", ("libs/config/src", "tests")),
+    "libyaml": (r"yaml\.h", ("libs/config/src", "tests")),
 }
 
 MARKERS = re.compile(r"\b(" + "|".join(["TO" + "DO", "FIX" + "ME", "X" * 3, "HA" + "CK"]) + r")\b")

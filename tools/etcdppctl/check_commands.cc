@@ -144,7 +144,7 @@ Outcome<> run_perf(Session& session) {
 
 /// Says on standard output why the memory is unknown, as etcdctl does.
 Outcome<double> memory_of(Session& session, const std::string& endpoint, const char* when) {
-  const auto memory = resident_memory(endpoint);
+  const auto memory = resident_memory(endpoint, session.tls());
   if (memory) return *memory;
   session.io.out << "fetch error: " << memory.error().message() << "\nFAIL: Could not read process_resident_memory_bytes " << when << " the put operations.\n";
   return fail(kError, "");

@@ -172,7 +172,7 @@ void ClusterSurvey::look_closer(ClusterReport& report, client::CallOptions how) 
     MemberAnswer& answer = report.members[i];
     if (!answer.status) continue;
     threads.emplace_back([&, &page_error = page_errors[i], &client = *clients_.at(identity_of(answer.endpoint))] {
-      const auto page = metrics_page(answer.endpoint, how.timeout.value_or(std::chrono::seconds(5)));
+      const auto page = metrics_page(answer.endpoint, session_.tls(), how.timeout.value_or(std::chrono::seconds(5)));
       if (page) answer.page = read_page_facts(*page);
       else page_error = page.error().context;
       if (answer.member.islearner()) return;

@@ -200,6 +200,8 @@ Outcome<client::Options> client_options(const Flags& flags) {
   if (!tls) return std::unexpected(tls.error());
   options.tls = std::move(*tls);
   options.tls.skip_verify = skip_verify;
+  // As in etcdctl: DNS may name any host, so the certificate must name the domain that was asked for.
+  if (!flags.boolean("insecure-discovery")) options.tls.server_name = flags.text("discovery-srv");
 
   options.token = flags.text("auth-jwt-token");
   const std::string& user = flags.text("user");
@@ -214,6 +216,7 @@ Outcome<client::Options> destination_options(const Flags& flags, const std::stri
   if (!tls) return std::unexpected(tls.error());
   options.endpoints = {endpoint};
   options.tls = std::move(*tls);
+  options.tls.flag_prefix = "--dest-";
   options.username.clear();
   options.password.clear();
   options.token.clear();

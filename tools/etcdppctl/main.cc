@@ -13,6 +13,7 @@
 
 int main(int argc, char** argv) {
   etcdpp::base::hold_standard_files();
+  ::setenv("GRPC_VERBOSITY", "NONE", 0);  // the client explains its failures itself
   std::ios::sync_with_stdio(false);
   std::string_view program = argc > 0 ? argv[0] : "etcdppctl";
   if (const auto slash = program.rfind('/'); slash != std::string_view::npos) program.remove_prefix(slash + 1);

@@ -3,7 +3,7 @@
 #include <system_error>
 
 #include <etcdpp/base/clock.h>
-#include <etcdpp/client/endpoint.h>
+#include <etcdpp/client/tls.h>
 #include <etcdpp/net/http_client.h>
 #include <etcdpp/net/io_thread.h>
 
@@ -41,15 +41,17 @@ class Page final : public net::HttpClientHandler {
 
 }  // namespace
 
-base::Result<std::string> metrics_page(const std::string& endpoint, std::chrono::milliseconds limit) {
+base::Result<std::string> metrics_page(const std::string& endpoint, const client::TlsOptions& tls, std::chrono::milliseconds limit) {
   ETCDPP_ASSIGN(const client::Endpoint where, client::parse_endpoint(endpoint));
-  if (where.tls == client::EndpointTls::kOn || where.target.starts_with("unix:"))
-    return base::Error(invalid(), "only a page without TLS can be read, at http://host:port");
+  std::shared_ptr<net::Tls> certificates;
+  if (client::uses_tls(where, tls)) {
+    ETCDPP_ASSIGN(certificates, client::load_tls(tls));
+  }
   const base::SystemClock clock;
   net::IoThread thread(0, clock);
-  net::HttpClient client(thread);
+  net::HttpClient http(thread, certificates);
   Page page;
-  const auto call = client.send("http://" + where.address, {.target = "/metrics"}, page);
+  const auto call = http.send(client::url_of(where, certificates != nullptr), {.target = "/metrics"}, page);
   const auto deadline = std::chrono::steady_clock::now() + limit;
   while (!page.ended && std::chrono::steady_clock::now() < deadline) thread.step(std::chrono::milliseconds(100));
   if (!page.ended) return base::Error(std::make_error_code(std::errc::timed_out), "the page /metrics did not come in time");

@@ -23,8 +23,8 @@ base::Result<double> resident_memory_in(const std::string& metrics) {
   return base::Error(std::make_error_code(std::errc::invalid_argument), "the page has no process_resident_memory_bytes");
 }
 
-base::Result<double> resident_memory(const std::string& endpoint) {
-  ETCDPP_ASSIGN(const std::string page, metrics_page(endpoint));
+base::Result<double> resident_memory(const std::string& endpoint, const client::TlsOptions& tls) {
+  ETCDPP_ASSIGN(const std::string page, metrics_page(endpoint, tls));
   return resident_memory_in(page);
 }
 

@@ -41,6 +41,9 @@ class Session {
   /// A client for one of the asked_endpoints(), with the same other settings.
   base::Result<std::unique_ptr<client::Client>> client_of(const std::string& endpoint);
 
+  /// The TLS settings of these clients. Call it after client() or asked_endpoints().
+  const client::TlsOptions& tls() const { return options_.tls; }
+
   /// From now on, clients do not write warnings about failed attempts. Call it before client().
   Outcome<> silence_warnings();
 

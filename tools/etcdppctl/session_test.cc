@@ -211,6 +211,6 @@ TEST_CASE("resident memory: its number in a page of metrics") {
   CHECK(resident_memory_in("# TYPE process_resident_memory_bytes gauge\nprocess_resident_memory_bytes 4.5e+07\nx 1\n").value() == 45e6);
   CHECK_FALSE(resident_memory_in("process_resident_memory 1\n"));
   CHECK_FALSE(resident_memory_in(""));
-  CHECK_FALSE(resident_memory("https://127.0.0.1:1"));
-  CHECK_FALSE(resident_memory("127.0.0.1:1"));
+  CHECK_FALSE(resident_memory("https://127.0.0.1:1", {}));
+  CHECK_FALSE(resident_memory("127.0.0.1:1", {}));
 }

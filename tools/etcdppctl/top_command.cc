@@ -52,7 +52,7 @@ class Sampler {
     };
     std::vector<Asked> asked;
     for (const MemberAnswer& answer : sample.cluster.members)
-      if (answer.status) asked.push_back({answer, std::async(std::launch::async, [&answer] { return metrics_page(answer.endpoint, kPatience); })});
+      if (answer.status) asked.push_back({answer, std::async(std::launch::async, [this, &answer] { return metrics_page(answer.endpoint, session_.tls(), kPatience); })});
     for (Asked& each : asked) {
       const auto page = each.page.get();
       if (page) sample.loads.emplace(each.member.member.id(), read_load(*page));

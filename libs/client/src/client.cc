@@ -36,12 +36,14 @@ base::Result<> run(Connections& connections, const Options& options, CallOptions
   if (how.timeout && how.timeout->count() <= 0) return deadline_error();
   for (unsigned attempt = 0;; ++attempt) {
     ETCDPP_TRY(connections.authenticate(options, deadline));
-    Connection* connection = connections.wait_connected(deadline);
-    if (!connection) {
-      warn(options, connections.all[connections.preferred]->endpoint.address, method, attempt,
-           base::Error(StatusCode::kDeadlineExceeded, "no endpoint could be connected"));
-      return deadline_error();
+    const auto connected = connections.wait_connected(deadline);
+    if (!connected) {
+      if (is_status(connected.error()))
+        warn(options, connections.all[connections.preferred]->endpoint.address, method, attempt,
+             base::Error(StatusCode::kDeadlineExceeded, connections.why_unconnected()));
+      return connected.error();
     }
+    Connection* connection = *connected;
 
     grpc::ClientContext context;
     if (deadline) context.set_deadline(*deadline);

@@ -1,46 +1,19 @@
 #include "connections.h"
 
 #include <algorithm>
-#include <fstream>
-#include <iterator>
-
-#include <grpcpp/security/tls_certificate_verifier.h>
-#include <grpcpp/security/tls_credentials_options.h>
 
 #include <etcdpp/client/errc.h>
+#include <etcdpp/client/tls.h>
 
+#include "credentials.h"
+#include "diagnosis.h"
 #include "retry.h"
 
 namespace etcdpp::client {
 namespace {
 
-base::Result<std::string> read_file(const std::string& path) {
-  if (path.empty()) return std::string();
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return base::Error(Errc::kTlsFile, "open " + path);
-  return std::string(std::istreambuf_iterator<char>(file), {});
-}
-
-base::Result<std::shared_ptr<grpc::ChannelCredentials>> tls_credentials(const TlsOptions& tls) {
-  ETCDPP_ASSIGN(std::string ca, read_file(tls.ca_file));
-  ETCDPP_ASSIGN(std::string cert, read_file(tls.cert_file));
-  ETCDPP_ASSIGN(std::string key, read_file(tls.key_file));
-  if (!tls.skip_verify) {
-    grpc::SslCredentialsOptions options{.pem_root_certs = ca, .pem_private_key = key, .pem_cert_chain = cert};
-    return grpc::SslCredentials(options);
-  }
-  namespace experimental = grpc::experimental;
-  experimental::TlsChannelCredentialsOptions options;
-  options.set_verify_server_certs(false);
-  options.set_check_call_host(false);
-  options.set_certificate_verifier(std::make_shared<experimental::NoOpCertificateVerifier>());
-  if (!cert.empty()) {
-    options.set_certificate_provider(std::make_shared<experimental::StaticDataCertificateProvider>(
-        ca, std::vector<experimental::IdentityKeyCertPair>{{key, cert}}));
-    options.watch_identity_key_cert_pairs();
-  }
-  return experimental::TlsCredentials(options);
-}
+constexpr std::chrono::milliseconds kDiagnosisPatience{1000};
+constexpr std::chrono::seconds kDiagnosisEvery{3};
 
 grpc::ChannelArguments channel_arguments(const Options& options) {
   // Servers close connections that ping more often than every 5 s; Go's client never pings below 10 s.
@@ -73,16 +46,16 @@ Connection::Connection(Endpoint where, std::shared_ptr<grpc::Channel> to)
 base::Result<std::unique_ptr<Connections>> Connections::open(const Options& options) {
   ETCDPP_ASSIGN(auto endpoints, parse_endpoints(options.endpoints, options.logger ? *options.logger : base::null_logger()));
   const grpc::ChannelArguments arguments = channel_arguments(options);
-  auto plain = grpc::InsecureChannelCredentials();
-  std::shared_ptr<grpc::ChannelCredentials> secure;
+  std::optional<Credentials> secure;
   auto connections = std::make_unique<Connections>();
+  connections->tls_ = options.tls;
   for (Endpoint& endpoint : endpoints) {
-    const bool use_tls =
-        endpoint.tls == EndpointTls::kOn || (endpoint.tls == EndpointTls::kByOptions && options.tls.enabled);
+    const bool use_tls = uses_tls(endpoint, options.tls);
     if (use_tls && !secure) {
-      ETCDPP_ASSIGN(secure, tls_credentials(options.tls));
+      ETCDPP_TRY(load_tls(options.tls));  // gRPC would not say what is wrong with a file
+      ETCDPP_ASSIGN(secure, Credentials::read(options.tls));
     }
-    auto channel = grpc::CreateCustomChannel(endpoint.target, use_tls ? secure : plain, arguments);
+    auto channel = grpc::CreateCustomChannel(endpoint.target, use_tls ? secure->for_endpoint(endpoint) : grpc::InsecureChannelCredentials(), arguments);
     connections->all.push_back(std::make_unique<Connection>(std::move(endpoint), std::move(channel)));
   }
   std::lock_guard lock(connections->mutex_);
@@ -90,28 +63,59 @@ base::Result<std::unique_ptr<Connections>> Connections::open(const Options& opti
   return connections;
 }
 
-Connection* Connections::wait_connected(std::optional<Clock::time_point> deadline, const std::atomic<bool>* stop) {
+base::Result<Connection*> Connections::wait_connected(std::optional<Clock::time_point> deadline, const std::atomic<bool>* stop) {
   const std::size_t first = preferred.load();
   std::size_t waited_on = first;
   const auto slice = all.size() == 1 && !stop ? std::chrono::milliseconds(1000) : std::chrono::milliseconds(50);
+  auto next_diagnosis = Clock::now();
   for (;;) {
-    if (stop && stop->load()) return nullptr;
+    if (stop && stop->load()) return base::Error(Errc::kClosed);
     std::vector<grpc_connectivity_state> states(all.size());
     for (std::size_t i = 0; i < all.size(); ++i) {
       const std::size_t at = (first + i) % all.size();
       states[at] = all[at]->channel->GetState(/*try_to_connect=*/true);
       if (states[at] == GRPC_CHANNEL_READY) {
         preferred = at;
+        has_connected_ = true;
         return all[at].get();
       }
     }
+    const bool all_failed = std::ranges::all_of(states, [](auto state) { return state == GRPC_CHANNEL_TRANSIENT_FAILURE; });
+    if (all_failed && Clock::now() >= next_diagnosis) {
+      ETCDPP_TRY(diagnose(deadline));
+      next_diagnosis = Clock::now() + kDiagnosisEvery;
+      continue;
+    }
     const auto now = Clock::now();
-    if (deadline && now >= *deadline) return nullptr;
+    if (deadline && now >= *deadline) return deadline_error();
     auto until = now + slice;
     if (deadline) until = std::min(until, *deadline);
     all[waited_on]->channel->WaitForStateChange(states[waited_on], until);
     waited_on = (waited_on + 1) % all.size();
   }
+}
+
+base::Result<> Connections::diagnose(std::optional<Clock::time_point> deadline) {
+  std::string found;
+  bool everywhere = true;
+  for (const auto& connection : all) {
+    auto patience = kDiagnosisPatience;
+    if (deadline) patience = std::min(patience, std::chrono::duration_cast<std::chrono::milliseconds>(*deadline - Clock::now()));
+    // A member that was reached without TLS has not begun to speak it.
+    const bool possible = patience.count() > 0 && (!has_connected_ || uses_tls(connection->endpoint, tls_));
+    const auto obstacle = possible ? tls_obstacle(connection->endpoint, tls_, patience) : std::nullopt;
+    if (obstacle) found += (found.empty() ? "" : "; ") + connection->endpoint.address + ": " + *obstacle;
+    everywhere = everywhere && obstacle;
+  }
+  if (everywhere && !has_connected_) return base::Error(Errc::kHandshake, found);
+  std::lock_guard lock(mutex_);
+  obstacles_ = std::move(found);
+  return {};
+}
+
+std::string Connections::why_unconnected() {
+  std::lock_guard lock(mutex_);
+  return obstacles_.empty() ? "no endpoint could be connected" : "no endpoint could be connected: " + obstacles_;
 }
 
 void Connections::avoid(const Connection& connection) {
@@ -127,8 +131,7 @@ base::Result<> Connections::authenticate(const Options& options, std::optional<C
   }
   auto limit = Clock::now() + options.dial_timeout;
   if (deadline) limit = std::min(limit, *deadline);
-  Connection* connection = wait_connected(limit);
-  if (!connection) return deadline_error();
+  ETCDPP_ASSIGN(Connection* const connection, wait_connected(limit));
   grpc::ClientContext context;
   context.set_deadline(limit);
   etcdserverpb::AuthenticateRequest request;

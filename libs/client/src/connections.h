@@ -41,8 +41,11 @@ struct Connections {
   static base::Result<std::unique_ptr<Connections>> open(const Options& options);
 
   /// The preferred endpoint if it is connected, else the first other that is; waits for one until `deadline`, or until
-  /// `stop` is set (then null). All endpoints dial at the same time.
-  Connection* wait_connected(std::optional<Clock::time_point> deadline, const std::atomic<bool>* stop = nullptr);
+  /// `stop` is set (Errc::kClosed). All endpoints dial at the same time. If TLS fails with all of them, and none has ever
+  /// been connected, waiting is useless, and the error is Errc::kHandshake.
+  base::Result<Connection*> wait_connected(std::optional<Clock::time_point> deadline, const std::atomic<bool>* stop = nullptr);
+  /// For the log, after wait_connected() has reached its deadline.
+  std::string why_unconnected();
 
   /// The next call starts at the endpoint after this one.
   void avoid(const Connection& connection);
@@ -60,7 +63,12 @@ struct Connections {
   std::atomic<std::size_t> preferred{0};
 
  private:
+  base::Result<> diagnose(std::optional<Clock::time_point> deadline);
+
+  TlsOptions tls_;
+  std::atomic<bool> has_connected_{false};
   std::mutex mutex_;
+  std::string obstacles_ ETCDPP_GUARDED_BY(mutex_);
   std::string token_ ETCDPP_GUARDED_BY(mutex_);
   base::Random random_ ETCDPP_GUARDED_BY(mutex_){base::random_seed()};
 };

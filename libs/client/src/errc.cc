@@ -13,7 +13,9 @@ class ClientCategory final : public std::error_category {
       case Errc::kBadEndpoint:
         return "bad endpoint";
       case Errc::kTlsFile:
-        return "cannot read TLS file";
+        return "cannot use TLS file";
+      case Errc::kHandshake:
+        return "TLS handshake failed";
       case Errc::kClosed:
         return "stream closed";
       case Errc::kLeaseExpired:

@@ -65,8 +65,7 @@ base::Result<> WatchStream::State::open() {
     std::unique_lock lock(mutex);
     changed.wait(lock, [this]() ETCDPP_WITH_LOCK(mutex) { return closed || !book.empty(); });
   }
-  connection = connections().wait_connected(std::nullopt, &closed);
-  if (!connection) return base::Error(Errc::kClosed);
+  ETCDPP_ASSIGN(connection, connections().wait_connected(std::nullopt, &closed));
   ETCDPP_TRY(connections().authenticate(client.options(), std::nullopt));
 
   std::lock_guard lock(mutex);

@@ -11,9 +11,10 @@ namespace etcdpp::client {
 enum class Errc {
   kNoEndpoints = 1,  ///< the list of endpoints is empty
   kBadEndpoint,      ///< an endpoint is not host:port, http(s)://host:port or unix(s):path
-  kTlsFile,          ///< a certificate, key or CA file cannot be read
+  kTlsFile,          ///< a certificate, key or CA file cannot be read or used
   kClosed,           ///< the stream was closed by its owner
   kLeaseExpired,     ///< the lease is gone: revoked, expired, or not renewed in time
+  kHandshake,        ///< TLS fails with every endpoint; the context names the causes
 };
 
 /// gRPC's status codes, with gRPC's numbers. The context of the Error is the description from the server, which is

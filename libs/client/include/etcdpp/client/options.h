@@ -19,6 +19,7 @@ struct TlsOptions {
   bool enabled = false;      ///< use TLS for endpoints without a scheme
   bool skip_verify = false;  ///< accept any server certificate; for experiments
   std::string server_name;   ///< name to verify instead of the endpoint's host
+  std::string flag_prefix = "--";  ///< messages call the files by this and `cacert`, `cert` or `key`
 };
 
 /// How a Client connects, and how often it tries. The defaults are etcd's.
