@@ -15,7 +15,7 @@ find_package(mimalloc QUIET)
 
 pkg_check_modules(lmdb REQUIRED IMPORTED_TARGET lmdb)
 pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
-find_package(yaml-cpp REQUIRED)
+pkg_check_modules(yaml REQUIRED IMPORTED_TARGET yaml-0.1)
 
 file(WRITE "${CMAKE_BINARY_DIR}/doctest_main.cc.in" "#define DOCTEST_CONFIG_IMPLEMENT_WITH_MAIN\n#include <doctest/doctest.h>\n")
 configure_file("${CMAKE_BINARY_DIR}/doctest_main.cc.in" "${CMAKE_BINARY_DIR}/doctest_main.cc" COPYONLY)

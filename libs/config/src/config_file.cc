@@ -2,12 +2,11 @@
 
 #include <span>
 
-#include <yaml-cpp/yaml.h>
-
 #include <etcdpp/config/errc.h>
 
 #include "flag_table.h"
 #include "go_syntax.h"
+#include "yaml_document.h"
 
 namespace etcdpp::config {
 
@@ -15,44 +14,54 @@ namespace {
 
 base::Error refuse_file(std::string what) { return {Errc::kInvalidFile, std::move(what)}; }
 
-std::string_view kind_of(const YAML::Node& node) {
-  if (node.IsMap()) return "a map";
-  if (node.IsSequence()) return "a list";
+using Kind = YamlValue::Kind;
+
+std::string_view kind_of(const YamlValue& node) {
+  if (node.kind == Kind::kMap) return "a map";
+  if (node.kind == Kind::kList) return "a list";
   return "a scalar";
 }
 
-base::Result<> read_list(const std::string& key, const YAML::Node& node, std::vector<std::string>& out) {
-  if (node.IsNull()) return {};
-  if (!node.IsSequence()) return refuse_file(key + " must be a list, not " + std::string(kind_of(node)));
+/// etcd converts no scalar to another type.
+base::Result<> check_kind(const std::string& key, const YamlValue& node, Kind wanted, std::string_view name) {
+  if (node.kind == wanted) return {};
+  if (node.kind == Kind::kMap || node.kind == Kind::kList) return refuse_file(key + " must be a scalar, not " + std::string(kind_of(node)));
+  if (wanted == Kind::kText) return refuse_file(key + " must be a text, but " + node.written + " is a number or a truth value in YAML; put it in quotes");
+  return refuse_file(key + " must be " + std::string(name) + ", not " + (node.kind == Kind::kText ? "the text " : "") + quoted(node.written));
+}
+
+base::Result<> read_list(const std::string& key, const YamlValue& node, std::vector<std::string>& out) {
+  if (node.kind != Kind::kList) return refuse_file(key + " must be a list, not " + std::string(kind_of(node)));
   out.clear();
-  for (const YAML::Node& item : node) {
-    if (!item.IsScalar()) return refuse_file(key + " must be a list of texts");
-    out.push_back(item.Scalar());
+  for (const auto& item : node.items) {
+    if (item->kind != Kind::kText && item->kind != Kind::kNull) return refuse_file(key + " must be a list of texts");
+    out.push_back(item->kind == Kind::kText ? item->value : "");
   }
   return {};
 }
 
 /// Reads the value of a flag from `key`. Only durations and lists differ from the command line.
-base::Result<> read_value(const std::string& key, const YAML::Node& node, const Flag& flag, Config& config) {
-  if (node.IsNull()) return {};
+base::Result<> read_value(const std::string& key, const YamlValue& node, const Flag& flag, Config& config) {
+  if (node.kind == Kind::kNull) return {};
   const Field field = flag.field(config);
   if (const auto* list = std::get_if<std::vector<std::string>*>(&field)) return read_list(key, node, **list);
-  if (!node.IsScalar()) return refuse_file(key + " must be a scalar, not " + std::string(kind_of(node)));
-  const std::string& text = node.Scalar();
-  if (std::holds_alternative<StringSet>(field) && text.empty()) return {};
+  const std::string& text = node.value;
   if (const auto* duration = std::get_if<base::Duration*>(&field)) {
     std::int64_t nanoseconds = 0;
-    if (parse_go_signed(text, nanoseconds) != NumberError::kNone) {
-      return refuse_file(key + " must be a number of nanoseconds, not " + quoted(text));
+    if (node.kind != Kind::kInteger || parse_go_signed(text, nanoseconds) != NumberError::kNone) {
+      return refuse_file(key + " must be a number of nanoseconds, not " + quoted(node.written));
     }
     **duration = base::Duration(nanoseconds);
     return {};
   }
-  if (const auto* flagged = std::get_if<bool*>(&field)) {
-    bool value = false;
-    if (!YAML::convert<bool>::decode(node, value)) return refuse_file(key + " must be true or false, not " + quoted(text));
-    **flagged = value;
-    return {};
+  const bool joined = std::holds_alternative<StringSet>(field) || std::holds_alternative<std::vector<Url>*>(field);
+  if (joined || std::holds_alternative<std::string*>(field) || std::holds_alternative<std::optional<std::string>*>(field)) {
+    ETCDPP_TRY(check_kind(key, node, Kind::kText, "a text"));
+    if (text.empty() && (joined || key == "initial-cluster-state")) return {};
+  } else if (std::holds_alternative<bool*>(field)) {
+    ETCDPP_TRY(check_kind(key, node, Kind::kBoolean, "true or false"));
+  } else {
+    ETCDPP_TRY(check_kind(key, node, Kind::kInteger, "a whole number"));
   }
   // As in etcd, validate() checks later whether the word is allowed.
   Flag any_word = flag;
@@ -70,14 +79,15 @@ struct Alias {
   std::string_view flag;
 };
 
-/// Reads a section of the file, whose keys are flags with other names.
-base::Result<> read_section(const std::string& section, const YAML::Node& node, std::span<const Alias> aliases, Config& config) {
-  if (node.IsNull()) return {};
-  if (!node.IsMap()) return refuse_file(section + " must be a map, not " + std::string(kind_of(node)));
-  for (const Alias& alias : aliases) {
-    const YAML::Node value = node[std::string(alias.key)];
-    if (!value.IsDefined()) continue;
-    ETCDPP_TRY(read_value(section + "." + std::string(alias.key), value, *find_flag(alias.flag), config));
+/// Reads a flag from the key at `path`, such as "peer-transport-security.cert-file". `node` is the value of the
+/// section that ends at `from`.
+base::Result<> read_at(const YamlValue& node, const std::string& path, std::size_t from, const Flag& flag, Config& config) {
+  const std::size_t dot = path.find('.', from);
+  const std::string place = path.substr(0, dot);
+  for (const auto& below : node.find(place.substr(from))) {
+    if (dot == path.npos) ETCDPP_TRY(read_value(path, *below, flag, config));
+    else if (below->kind == Kind::kMap) ETCDPP_TRY(read_at(*below, path, dot + 1, flag, config));
+    else if (below->kind != Kind::kNull) return refuse_file(place + " must be a map, not " + std::string(kind_of(*below)));
   }
   return {};
 }
@@ -120,15 +130,6 @@ constexpr Flag kOnlyInFile[] = {
     {Group::kSecurity, "client-transport-security.skip-client-san-verification", [](Config& c) -> Field { return &c.client_tls.skip_client_san_verification; }, "", ""},
     {Group::kClustering, "discovery-config.client.secure.server-name", [](Config& c) -> Field { return &c.discovery.server_name; }, "", ""}};
 
-/// Reads the key at `path` below `node`. A section that is no map is reported elsewhere.
-base::Result<> read_at(const YAML::Node& node, std::string_view path, const Flag& flag, Config& config) {
-  if (!node.IsMap()) return {};
-  const std::size_t dot = path.find('.');
-  const YAML::Node below = node[std::string(path.substr(0, dot))];
-  if (!below.IsDefined()) return {};
-  return dot == path.npos ? read_value(std::string(flag.name), below, flag, config) : read_at(below, path.substr(dot + 1), flag, config);
-}
-
 /// Flags that a file can contain only within a section, or not at all. (etcd's own sample file has "discovery-fallback:
 /// proxy", which the flag refuses.)
 bool only_elsewhere(std::string_view name) {
@@ -147,36 +148,24 @@ bool only_elsewhere(std::string_view name) {
   return in(kClientTls) || in(kPeerTls) || in(kDiscovery) || in(kDiscoveryClient) || in(kDiscoverySecure) || in(kDiscoveryAuth);
 }
 
-base::Result<> read_document(const YAML::Node& root, Config& config) {
-  if (root.IsNull()) return {};
-  if (!root.IsMap()) return refuse_file("the file must hold a map of flag names, not " + std::string(kind_of(root)));
+base::Result<> read_document(const YamlValue& root, Config& config) {
+  if (root.kind == Kind::kNull) return {};
+  if (root.kind != Kind::kMap) return refuse_file("the file must hold a map of flag names, not " + std::string(kind_of(root)));
   for (const Flag& flag : flag_table()) {
-    if (only_elsewhere(flag.name)) continue;
-    const std::string key(flag.name);
-    const YAML::Node value = root[key];
-    if (!value.IsDefined()) continue;
-    ETCDPP_TRY(read_value(key, value, flag, config));
+    if (!only_elsewhere(flag.name)) ETCDPP_TRY(read_at(root, std::string(flag.name), 0, flag, config));
   }
-  const auto section = [&](const char* key, std::span<const Alias> aliases) -> base::Result<> {
-    const YAML::Node node = root[key];
-    return node.IsDefined() ? read_section(key, node, aliases, config) : base::Result<>();
-  };
-  ETCDPP_TRY(section("client-transport-security", kClientTls));
-  ETCDPP_TRY(section("peer-transport-security", kPeerTls));
-  for (const Flag& flag : kOnlyInFile) ETCDPP_TRY(read_at(root, flag.name, flag, config));
-  ETCDPP_TRY(section("socket-options", kSocket));
-  ETCDPP_TRY(section("discovery-config", kDiscovery));
-  if (const YAML::Node discovery = root["discovery-config"]; discovery.IsDefined() && discovery.IsMap()) {
-    if (const YAML::Node client = discovery["client"]; client.IsDefined()) {
-      ETCDPP_TRY(read_section("discovery-config.client", client, kDiscoveryClient, config));
-      if (!client.IsMap()) return {};
-      if (const YAML::Node secure = client["secure"]; secure.IsDefined()) {
-        ETCDPP_TRY(read_section("discovery-config.client.secure", secure, kDiscoverySecure, config));
-      }
-      if (const YAML::Node auth = client["auth"]; auth.IsDefined()) {
-        ETCDPP_TRY(read_section("discovery-config.client.auth", auth, kDiscoveryAuth, config));
-      }
-    }
+  const std::pair<std::string, std::span<const Alias>> sections[] = {
+      {"client-transport-security", kClientTls}, {"peer-transport-security", kPeerTls},
+      {"socket-options", kSocket},               {"discovery-config", kDiscovery},
+      {"discovery-config.client", kDiscoveryClient}, {"discovery-config.client.secure", kDiscoverySecure},
+      {"discovery-config.client.auth", kDiscoveryAuth}};
+  for (const auto& [section, aliases] : sections) {
+    for (const Alias& alias : aliases) ETCDPP_TRY(read_at(root, section + "." + std::string(alias.key), 0, *find_flag(alias.flag), config));
+  }
+  for (const Flag& flag : kOnlyInFile) ETCDPP_TRY(read_at(root, std::string(flag.name), 0, flag, config));
+  // etcd refuses this section alone if it is empty. Its settings may have lost their indentation, and with it their effect.
+  if (const auto peers = root.entries.find("peer-transport-security"); peers != root.entries.end() && peers->second->kind == Kind::kNull) {
+    return refuse_file("invalid peer-transport-security: the section is empty; indent its settings, or remove it");
   }
   return {};
 }
@@ -184,12 +173,8 @@ base::Result<> read_document(const YAML::Node& root, Config& config) {
 }  // namespace
 
 base::Result<> read_config_file(std::string_view text, Config& config) {
-  // yaml-cpp reports errors by exceptions. They are caught here, at the only call.
-  try {
-    return read_document(YAML::Load(std::string(text)), config);
-  } catch (const YAML::Exception& e) {
-    return refuse_file(std::string("error converting YAML to JSON: ") + e.what());
-  }
+  ETCDPP_ASSIGN(const YamlValue::Pointer root, parse_yaml(text));
+  return read_document(*root, config);
 }
 
 }  // namespace etcdpp::config

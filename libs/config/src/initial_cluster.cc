@@ -68,13 +68,19 @@ std::string initial_cluster_text(const InitialCluster& cluster) {
 std::optional<std::string> address_of(const std::string& host) {
   const std::size_t colon = host.rfind(':');
   if (colon == std::string::npos) return std::nullopt;
+  if (host.starts_with('[')) return host;
   addrinfo* found = nullptr;
   if (::getaddrinfo(host.substr(0, colon).c_str(), nullptr, nullptr, &found) != 0) return std::nullopt;
+  // As in Go, the first IPv4 address stands for a name that has several.
+  const addrinfo* chosen = found;
+  while (chosen != nullptr && chosen->ai_family != AF_INET) chosen = chosen->ai_next;
+  const bool v6 = chosen == nullptr;
+  if (v6) chosen = found;
   std::array<char, NI_MAXHOST> address{};
-  const int failed = ::getnameinfo(found->ai_addr, found->ai_addrlen, address.data(), address.size(), nullptr, 0, NI_NUMERICHOST);
+  const int failed = ::getnameinfo(chosen->ai_addr, chosen->ai_addrlen, address.data(), address.size(), nullptr, 0, NI_NUMERICHOST);
   ::freeaddrinfo(found);
   if (failed) return std::nullopt;
-  return address.data() + host.substr(colon);
+  return (v6 ? "[" + std::string(address.data()) + "]" : address.data()) + host.substr(colon);
 }
 
 base::Result<> check_local_member(const InitialCluster& cluster, const std::string& name,
