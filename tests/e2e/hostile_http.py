@@ -293,9 +293,9 @@ def attack(server, how, seconds, idle_mb):
 
 def descriptors(options, work):
     """Connections of two ports together leave the log and the database what they need, and the log says so once for each."""
-    hard, ports = resource.getrlimit(resource.RLIMIT_NOFILE)[1], [free_port(), free_port()]
+    ports = [free_port(), free_port()]
     server = member.Member(options.ctl, options.server, os.path.join(work, "descriptors"), {"--listen-client-urls": ",".join(f"http://127.0.0.1:{p}" for p in ports)},
-                    port=ports[0], preexec=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (256, hard))).must_be_ready()
+                    port=ports[0], preexec=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (256, 256))).must_be_ready()
     crowd = []
     for port in ports * 200:
         s = socket.socket()

@@ -9,6 +9,7 @@
 #include <thread>
 #include <vector>
 
+#include <etcdpp/base/file_limit.h>
 #include <etcdpp/client/client.h>
 
 #include "go_text.h"
@@ -98,6 +99,7 @@ Sums put_until_the_end(client::Client& client, const PutLoad& load, Turns& turns
 }  // namespace
 
 Outcome<PutLoadResult> run_puts(const client::Options& options, const PutLoad& load, const std::function<bool(std::uint64_t)>& progress) {
+  base::raise_file_limit();
   std::vector<std::unique_ptr<client::Client>> clients;
   for (unsigned i = 0; i < load.clients; ++i) {
     // A client prefers its first endpoint.

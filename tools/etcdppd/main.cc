@@ -16,6 +16,7 @@
 #include <etcdpp/backend/map_fault.h>
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/env.h>
+#include <etcdpp/base/file_limit.h>
 #include <etcdpp/base/random.h>
 #include <etcdpp/base/standard_files.h>
 #include <etcdpp/base/standard_output.h>
@@ -83,6 +84,7 @@ config::ZapLogger* fault_logger = nullptr;
 int main(int argc, char** argv) {
   base::hold_standard_files();
   const server::ServiceManager::Options service = server::ServiceManager::take_environment();
+  base::raise_file_limit();
   use_small_stacks();
   const sigset_t signals = block_signals();
   // Protobuf would write strings from clients that are not valid UTF-8 to standard error. The client gets an error

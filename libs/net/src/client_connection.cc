@@ -165,7 +165,8 @@ void ClientConnection::take(std::string_view bytes) {
     bytes.remove_prefix(used);
     if (outcome == Http1ResponseParser::Outcome::kMore) break;
     if (outcome == Http1ResponseParser::Outcome::kMalformed) return fail("response: " + std::string(parser_->why()));
-    if (outcome == Http1ResponseParser::Outcome::kEnd) return end_response(bytes.empty() && parser_->keep_alive());
+    // After a refusal, the next request looks up the name again: it may stand for another machine by now.
+    if (outcome == Http1ResponseParser::Outcome::kEnd) return end_response(bytes.empty() && parser_->keep_alive() && parser_->status() < 400);
     if (outcome == Http1ResponseParser::Outcome::kHead) {
       handler_->on_head(parser_->status(), parser_->headers());
     } else {

@@ -76,6 +76,7 @@ class Http2Call final : public GrpcCall, private Timer, private ReceiveGrant {
   /// There is room for the answer again.
   void on_room_for_answer();
   std::int32_t stream_id() const { return stream_id_; }
+  bool has_answered() const { return headers_sent_; }
   bool remote_closed() const { return remote_closed_; }
   bool finished() const { return finish_requested_; }
   bool attached() const { return attached_; }

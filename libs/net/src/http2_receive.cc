@@ -218,6 +218,8 @@ void Http2Call::give_window_back(std::size_t bytes) {
 
 void Http2Call::on_receive_begun() {
   part_at_look_ = 0;
+  // A stream keeps its window, because its next message has no memory yet.
+  if (method_->kind != MethodKind::kBidiStream) session_->widen_window(stream_id_, sizeof prefix_ + message_size_);
   arm_timer();
 }
 

@@ -88,7 +88,7 @@ void Http2Request::on_data(std::string_view bytes) {
     session_.consume(stream_id_, bytes.size());
     return refuse(413);
   }
-  if (!granted() && !waiting() && size != announced_ && session_.receive_share().ask(*this, announced_.value_or(most))) arm_for_body();
+  if (!granted() && !waiting() && size != announced_ && session_.receive_share().ask(*this, announced_.value_or(most))) on_granted();
   request_.body.append(bytes);
   give_window_back(bytes.size());
 }
@@ -106,7 +106,9 @@ void Http2Request::give_window_back(std::size_t bytes) {
 void Http2Request::on_granted() {
   thread_.waiting_bytes -= window_owed_;
   session_.consume(stream_id_, std::exchange(window_owed_, 0));
-  if (granted()) arm_for_body();
+  if (!granted()) return;
+  session_.widen_window(stream_id_, announced_.value_or(0));
+  arm_for_body();
 }
 
 void Http2Request::stop_receiving() {

@@ -18,6 +18,7 @@ constexpr base::Duration kHeaderBlockTimeout = std::chrono::seconds(10);
 constexpr base::Duration kDrainNoticeTimeout = std::chrono::seconds(1);
 /// As in grpc-go, a client without open streams may send one ping in this time, even if it may not ping then.
 constexpr base::Duration kPingWithoutStreams = std::chrono::hours(2);
+constexpr base::Duration kSettledCall = std::chrono::milliseconds(500);
 constexpr unsigned kMaxPingStrikes = 2;
 /// For some frames, nghttp2 looks at every open stream. Looking at this many streams costs as much as another frame.
 constexpr double kStreamsPerToken = 256;
@@ -195,7 +196,12 @@ struct Http2Callbacks {
           s.finish_drain();
         }
         break;
-      case NGHTTP2_RST_STREAM: return s.count_reset() ? 0 : NGHTTP2_ERR_CALLBACK_FAILURE;
+      case NGHTTP2_RST_STREAM: {
+        // A flood resets calls as it opens them. An honest client may end any number of calls that have been running.
+        const Http2Call* call = call_of(session, frame->hd.stream_id);
+        const bool running = call != nullptr && (call->has_answered() || s.now() - call->started_at() >= kSettledCall);
+        return running || s.count_reset() ? 0 : NGHTTP2_ERR_CALLBACK_FAILURE;
+      }
       default: break;
     }
     return 0;
@@ -323,7 +329,7 @@ Http2Session::Http2Session(SessionHost& host, ThreadState& thread, const GrpcSer
   nghttp2_option_set_no_closed_streams(option, 1);
 #ifdef ETCDPP_NGHTTP2_RESET_RATE
   // Our own limit decides, because it also counts the streams that the server resets.
-  nghttp2_option_set_stream_reset_rate_limit(option, std::uint64_t{limits.reset_burst} * 2, std::uint64_t{limits.resets_per_second} * 2);
+  nghttp2_option_set_stream_reset_rate_limit(option, std::uint64_t{1} << 40, std::uint64_t{1} << 30);
 #endif
   nghttp2_mem memory = memory_of(thread.blocks());
   const int made = nghttp2_session_server_new3(&session_, callbacks, this, option, &memory);
@@ -419,6 +425,12 @@ void Http2Session::answer_those_who_wait() {
 void Http2Session::consume(std::int32_t stream, std::size_t bytes) {
   if (fatal_ || bytes == 0) return;
   nghttp2_session_consume_stream(session_, stream, bytes);
+  host_.mark_dirty();
+}
+
+void Http2Session::widen_window(std::int32_t stream, std::size_t bytes) {
+  if (fatal_ || bytes <= limits_.stream_window) return;
+  nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, stream, static_cast<std::int32_t>(std::min<std::size_t>(bytes, 1u << 30)));
   host_.mark_dirty();
 }
 

@@ -65,6 +65,8 @@ class Http2Session final : public Session {
   void reset(std::int32_t stream, std::uint32_t error_code);
   /// Returns the window of these bytes to the client.
   void consume(std::int32_t stream, std::size_t bytes);
+  /// Lets the client send a request of this size without waiting. Call it when the memory for the request is granted.
+  void widen_window(std::int32_t stream, std::size_t bytes);
   /// Counts the decompressed size of a message, which costs as much as headers.
   void count_decoded(std::size_t bytes) { decoded_ += bytes; }
   void queue_after_fill(CallRef call) { after_fill_.push_back(std::move(call)); }

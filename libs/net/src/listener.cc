@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 #include <etcdpp/net/errc.h>
 #include <etcdpp/net/tls.h>
@@ -26,6 +27,10 @@ constexpr int kBacklog = 4096;
 constexpr int kAcceptsPerTurn = 64;
 /// As in etcd, this many files are reserved for the log, the database, snapshots and readers. Clients get the others.
 constexpr std::size_t kReservedFiles = 150;
+/// Clients must not shut out peers and probes. So listeners without gRPC may use some of the reserved files for their first
+/// connections.
+constexpr std::size_t kReserveOfListener = 56;
+constexpr std::size_t kReserveOfProcess = 72;
 constexpr base::Duration kAcceptRetry = std::chrono::milliseconds(100);
 /// The shortest time between two messages that a listener cannot accept connections.
 constexpr base::Duration kBetweenComplaints = std::chrono::minutes(1);
@@ -41,6 +46,10 @@ std::string name_of(const sockaddr_storage& address) {
   }
   if (address.ss_family == AF_INET6) {
     const auto& v6 = reinterpret_cast<const sockaddr_in6&>(address);
+    if (IN6_IS_ADDR_V4MAPPED(&v6.sin6_addr)) {
+      ::inet_ntop(AF_INET, &v6.sin6_addr.s6_addr[12], text, sizeof text);
+      return std::string(text) + ":" + std::to_string(ntohs(v6.sin6_port));
+    }
     ::inet_ntop(AF_INET6, &v6.sin6_addr, text, sizeof text);
     return "[" + std::string(text) + "]:" + std::to_string(ntohs(v6.sin6_port));
   }
@@ -56,7 +65,7 @@ base::Result<std::size_t> connection_limit() {
 }
 
 /// Binds the port and listens. Returns the descriptor.
-base::Result<int> bind_socket(const ListenUrl& url, std::string_view text) {
+base::Result<int> bind_address(const ListenUrl& url, std::string_view text) {
   sockaddr_storage address{};
   socklen_t size = 0;
   if (url.unix_socket) {
@@ -81,12 +90,23 @@ base::Result<int> bind_socket(const ListenUrl& url, std::string_view text) {
   const int fd = ::socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (fd < 0) return base::errno_error(errno, "socket for " + std::string(text));
   if (const int reuse = 1; !url.unix_socket) ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);
+  if (const int only = 0; address.ss_family == AF_INET6) ::setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &only, sizeof only);
   if (::bind(fd, reinterpret_cast<const sockaddr*>(&address), size) != 0 || ::listen(fd, kBacklog) != 0) {
     const int saved = errno;
     ::close(fd);
     return base::errno_error(saved, "listen on " + std::string(text));
   }
   return fd;
+}
+
+/// As in Go, 0.0.0.0 and [::] both mean all addresses of both kinds, or those of IPv4 where there is no IPv6.
+base::Result<int> bind_socket(ListenUrl url, std::string_view text) {
+  if (url.unix_socket || (url.host != "0.0.0.0" && url.host != "::")) return bind_address(url, text);
+  const bool v6_wanted = std::exchange(url.host, "::") == "::";
+  auto both = bind_address(url, text);
+  if (both || (v6_wanted && both.error().code == std::errc::address_in_use)) return both;
+  url.host = "0.0.0.0";
+  return bind_address(url, text);
 }
 
 /// Accepts connections in one I/O thread, and distributes the sockets.
@@ -122,7 +142,7 @@ class Acceptor final : public FdHandler, private Timer {
         return;
       }
       // When connections of other listeners end, this one is not woken.
-      if (core_->process_full()) {
+      if (core_->process_full() && !may_use_reserve()) {
         return retry_later(kNoFiles);
       }
       sockaddr_storage address{};
@@ -140,6 +160,10 @@ class Acceptor final : public FdHandler, private Timer {
   }
 
  private:
+  bool may_use_reserve() const {
+    return core_->protocols.grpc == nullptr && core_->open_connections.load() < kReserveOfListener &&
+           ListenerCore::connections_of_process.load() < core_->max_of_process + kReserveOfProcess;
+  }
   void on_timer() override { start(); }
   void retry_later(std::string_view why) {
     complain(why);

@@ -21,7 +21,7 @@ base::Result<std::vector<std::string>> find_service(const std::string& name) {
   std::vector<unsigned char> answer(64 * 1024);
   struct __res_state state = {};
   if (res_ninit(&state) != 0) return base::Error(std::make_error_code(std::errc::io_error), "the resolver of the system cannot be used");
-  const int size = res_nquery(&state, name.c_str(), ns_c_in, ns_t_srv, answer.data(), static_cast<int>(answer.size()));
+  const int size = res_nsearch(&state, name.c_str(), ns_c_in, ns_t_srv, answer.data(), static_cast<int>(answer.size()));
   const int why = state.res_h_errno;
   res_nclose(&state);
   if (size < 0) return base::Error(std::make_error_code(std::errc::host_unreachable), "lookup " + name + ": " + hstrerror(why));

@@ -12,6 +12,7 @@
 
 #include "cluster_version.h"
 #include "errc.h"
+#include "late_names.h"
 #include "membership_rules.h"
 #include "network/questions.h"
 
@@ -62,25 +63,25 @@ std::optional<RunningCluster> find_cluster(Questions& questions, const std::vect
 }
 
 /// With an address instead of a name, if there is one.
-std::string resolved(const std::string& text) {
+std::string resolved(const std::string& text, const config::Resolver& resolve) {
   auto url = config::parse_url(text);
   if (!url || url->unix_socket()) return text;
-  if (auto host = config::address_of(url->host)) url->host = *std::move(host);
+  if (auto host = resolve(url->host)) url->host = *std::move(host);
   return url->text();
 }
 
-bool same_urls(std::vector<std::string> a, std::vector<std::string> b) {
+bool same_urls(std::vector<std::string> a, std::vector<std::string> b, const config::Resolver& resolve = config::address_of) {
   for (auto* urls : {&a, &b}) std::ranges::sort(*urls);
   if (a == b) return true;
   for (auto* urls : {&a, &b}) {
-    std::ranges::transform(*urls, urls->begin(), resolved);
+    for (std::string& url : *urls) url = resolved(url, resolve);
     std::ranges::sort(*urls);
   }
   return a == b;
 }
 
 /// Finds this member among those of the cluster. Both lists must describe the same members.
-base::Result<MemberRecord> find_self(const config::Config& config, const config::InitialCluster& flags, const RunningCluster& cluster) {
+base::Result<MemberRecord> find_self(const config::Config& config, const config::InitialCluster& flags, const RunningCluster& cluster, const config::Resolver& resolve) {
   const auto refused = [](const std::string& why) {
     return base::Error(Errc::kCannotJoin, "error validating peerURLs: " + why + "; --initial-cluster must name the members of the running cluster, and this one as it was added "
                                                                                 "(see `etcdctl member list`)");
@@ -89,7 +90,7 @@ base::Result<MemberRecord> find_self(const config::Config& config, const config:
     return refused(fmt::format("member count is unequal: the cluster has {} members, and --initial-cluster {}", cluster.members.size(), flags.size()));
   std::optional<MemberRecord> self;
   for (const MemberRecord& member : cluster.members) {
-    const auto flag = std::ranges::find_if(flags, [&](const auto& named) { return same_urls(config::url_texts(named.second), member.peer_urls); });
+    const auto flag = std::ranges::find_if(flags, [&](const auto& named) { return same_urls(config::url_texts(named.second), member.peer_urls, resolve); });
     if (flag == flags.end())
       return refused(fmt::format("no match found for existing member ({:x}, [{}])", member.id, fmt::join(member.peer_urls, " ")));
     if (flag->first == config.name) self = member;
@@ -130,7 +131,7 @@ base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, s
   const bool joins = config.initial_cluster_state == "existing";
   // As in etcd, a member that joins has the URLs with which it was added, whatever it advertises.
   const auto& own_urls = joins && flags.contains(config.name) ? flags.at(config.name) : config.initial_advertise_peer_urls;
-  ETCDPP_TRY(config::check_local_member(flags, config.name, own_urls, config::address_of));
+  ETCDPP_TRY(when_names_resolve(logger, [&](const auto& resolve) { return config::check_local_member(flags, config.name, own_urls, resolve); }));
   std::vector<std::string> urls;
   for (const auto& [name, members_urls] : flags)
     if (name != config.name) std::ranges::copy(config::url_texts(members_urls), std::back_inserter(urls));
@@ -154,7 +155,7 @@ base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, s
   if (!cluster)
     return base::Error(Errc::kCannotJoin, fmt::format("cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs ({}); start "
                                                       "the cluster first, or correct --initial-cluster", fmt::join(urls, ", ")));
-  ETCDPP_ASSIGN(const MemberRecord self, find_self(config, flags, *cluster));
+  ETCDPP_ASSIGN(const MemberRecord self, when_names_resolve(logger, [&](const auto& resolve) { return find_self(config, flags, *cluster, resolve); }));
   if (self.started())
     return base::Error(Errc::kCannotJoin, fmt::format("member {0:x} has already been running as \"{1}\", and its data directory is not here. Without it, the member would not "
                                                       "know what it has promised to the others. Give back the directory, or replace the member with "

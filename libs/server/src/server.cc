@@ -63,8 +63,12 @@ net::Limits limits_of(const config::Config& config) {
   limits.write_timeout = kNoProgress;
   limits.max_concurrent_streams = config.max_concurrent_streams;
   limits.keepalive_min_time = config.grpc_keepalive_min_time;
-  limits.keepalive_interval = config.grpc_keepalive_interval;
-  limits.keepalive_timeout = config.grpc_keepalive_timeout;
+  // As in etcd, 0 for either leaves gRPC's own settings, which ping after two hours. gRPC never pings within a second.
+  if (config.grpc_keepalive_interval > base::Duration::zero() && config.grpc_keepalive_timeout > base::Duration::zero()) {
+    limits.keepalive_interval = std::max<base::Duration>(config.grpc_keepalive_interval, std::chrono::seconds(1));
+    limits.keepalive_timeout = config.grpc_keepalive_timeout;
+  }
+  limits.connection_window = 4u << 20;  // for the largest message in one round trip; the streams' windows bound the memory
   return limits;
 }
 
