@@ -155,7 +155,7 @@ class Network:
     def shell(self, machine, command):
         command, cwd = here(command), os.path.join(self.homes, "desk")
         if machine:
-            command = re.sub(r"(?<![\w/])/(var/lib|etc/default)/", lambda place: f"{machine.root}/{place[1]}/", command)
+            command = re.sub(r"(?<![\w/])/(var/lib|etc/default|etc/etcd)/", lambda place: f"{machine.root}/{place[1]}/", command)
             cwd = machine.home
         if re.search(r"(?<![\w/])/(var|etc|usr|home|root)\b", command):
             sys.exit(f"this command would touch the machine of this test: {command}")
@@ -292,13 +292,50 @@ def losing_the_majority(settings):
         check("the keys are kept", "longer" in network.run(None, "ETCDCTL_ENDPOINTS=10.0.0.2:2379 etcdppctl get kept"))
 
 
+def turning_tls_on(settings):
+    page, names = sections("security.md"), ("m1", "m2", "m3")
+    with Network("tls") as network:
+        def on_each(heading, count):
+            for name in names:
+                check_equal(f"{heading}: commands for {name}", network.play(page[heading], on=name), count)
+
+        def refused(what, command, cause):
+            code, printed = network.shell(None, command)
+            check(f"{what} is refused with its cause", code != 0 and cause in printed, printed)
+
+        network.found("etcdppd", settings)
+        for name in names:
+            network.machines[name].start("etcdppd", wait=False)
+        network.run(None, "ETCDCTL_ENDPOINTS=10.0.0.1:2379 etcdppctl --command-timeout 30s put kept yes")
+        check_equal("commands to make the authority", network.play(page["Making the authority"]), 2)
+        on_each("Giving a member its certificate", 3)
+        on_each("Turning TLS on", 5)
+        check_equal("commands to move the clients", network.play(page["Move the clients"]), 5)
+        on_each("Close the plain ports", 4)
+        check("no plain URL is left", "http:" not in network.run(None, "etcdppctl member list"))
+        refused("a client without TLS", "env -i $(which etcdppctl) --endpoints 10.0.0.1:2379 get kept", "the member speaks TLS")
+
+        network.run(None, "cp operator.pem old-operator.pem")
+        processes = [network.machines[name].process for name in names]
+        check_equal("commands to make a new authority", network.play(page["Replacing the authority"]), 4)
+        on_each("Trust both", 2)
+        on_each("Giving a member its certificate", 3)
+        network.run(None, steps(page["Making the authority"])[1][1])
+        on_each("Trust only the new one", 2)
+        check("no member was restarted", all(process.poll() is None for process in processes))
+        refused("the old client", "ETCDCTL_CERT=old-operator.pem ETCDCTL_KEY=old-operator.pem etcdppctl get kept", "--cert")
+        refused("the old authority", "ETCDCTL_CACERT=old-ca.pem etcdppctl get kept", "unknown authority")
+        network.machines["m1"].systemctl("restart", "etcdppd")
+        check("the keys are kept", "yes" in network.run(None, "ETCDCTL_ENDPOINTS=https://10.0.0.1:2379 etcdppctl get kept"))
+
+
 def main():
     settings = re.search(r"^```sh\n# /etc/default/etcdppd on m1\n(.*?)^```", read(os.path.join(PAGES, "cluster.md")), re.M | re.S)[1]
-    tests = [running_and_replacing, losing_the_majority]
+    tests = [running_and_replacing, losing_the_majority, turning_tls_on]
     if etcd_tools():
         tests.append(migrating)
     else:
-        print("cluster-migration.md is left out, because etcd cannot be built without Go")
+        print("SKIPPED: cluster-migration.md, because etcd cannot be built without Go")
     for test in tests:
         if len(sys.argv) > 3 and sys.argv[3] != test.__name__:
             continue

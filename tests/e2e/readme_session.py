@@ -108,11 +108,27 @@ def three_members(steps):
     check("Ctrl-C removes the data", not os.path.exists(directory), directory)
 
 
+def three_members_with_tls():
+    """The commands that `scripts/cluster --tls` prints work as they are."""
+    process = subprocess.Popen([os.path.join(ROOT, "scripts", "cluster"), "--tls", "--bin", os.path.dirname(os.path.abspath(SERVER))], env=ENV, text=True,
+                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True)
+    try:
+        commands = []
+        while (line := process.stdout.readline()) and "Ctrl-C ends all" not in line:
+            commands += [line] if line.startswith("  ") else []
+        done = subprocess.run(["bash", "-ec", "".join(commands)], env=ENV, capture_output=True, text=True, timeout=60)
+        check("the printed commands reach the members by TLS", "--cacert" in "".join(commands) and done.returncode == 0 and "greeting\nhello\n" in done.stdout, done)
+    finally:
+        os.killpg(process.pid, signal.SIGINT)
+        process.wait(60)
+
+
 def main():
     with open(os.path.join(ROOT, "README.md"), encoding="utf-8") as file:
         text = file.read()
     first_session(session(text, "A first session"))
     three_members(session(text, "Three members"))
+    three_members_with_tls()
     end()
 
 
