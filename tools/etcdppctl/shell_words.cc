@@ -51,12 +51,4 @@ std::optional<std::vector<std::string>> shell_words(std::string_view line) {
   return words;
 }
 
-std::string shell_quote(std::string_view word) {
-  const auto plain = [](unsigned char c) { return std::isalnum(c) || std::string_view("%+,-./:=@_").contains(c); };
-  if (!word.empty() && std::ranges::all_of(word, plain)) return std::string(word);
-  std::string quoted = "'";
-  for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
-
 }  // namespace etcdpp::ctl

@@ -12,7 +12,4 @@ namespace etcdpp::ctl {
 /// empty if a word in double quotes has an invalid escape.
 std::optional<std::vector<std::string>> shell_words(std::string_view line);
 
-/// Writes one word of a command that the operator pastes into a POSIX shell. The word gets quotes only if it needs them.
-std::string shell_quote(std::string_view word);
-
 }  // namespace etcdpp::ctl

@@ -100,9 +100,3 @@ TEST_CASE("shell words: quotes of both kinds, raw words, unclosed quotes dropped
   CHECK(shell_words("   ")->empty());
   CHECK_FALSE(shell_words("\"\\q\""));
 }
-
-TEST_CASE("shell words: a word gets quotes only if a shell would change it") {
-  CHECK(shell_quote("http://10.0.0.1:2380,new/m1.etcd") == "http://10.0.0.1:2380,new/m1.etcd");
-  CHECK(shell_quote("Ann's disk/$m1") == R"('Ann'\''s disk/$m1')");
-  CHECK(shell_quote("") == "''");
-}
