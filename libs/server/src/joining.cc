@@ -139,7 +139,7 @@ base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, s
   if (urls.empty() && !joins) return std::nullopt;
   Questions questions(clock, std::move(tls));
   auto cluster = find_cluster(questions, urls, joins ? kJoinPatience : kFirstStartPatience,
-                              [&](const RunningCluster& found) { return !joins || find_self(config, flags, found).has_value(); });
+                              [&](const RunningCluster& found) { return !joins || find_self(config, flags, found, config::address_of).has_value(); });
   if (!joins) {
     if (!cluster) return std::nullopt;
     ETCDPP_ASSIGN(const config::BootstrapIdentity identity, config::bootstrap_identity(flags, config.initial_cluster_token));

@@ -13,6 +13,7 @@
 #include <etcdpp/recovery/entries.h>
 #include <etcdpp/recovery/errc.h>
 #include <etcdpp/recovery/history.h>
+#include <etcdpp/recovery/lineage.h>
 #include <etcdpp/recovery/ways.h>
 #include <etcdpp/server/replay.h>
 
@@ -141,7 +142,8 @@ base::Result<std::vector<Source>> way_sources(const std::vector<std::string>& pa
                 recovery::read_history(place.env, paths, {}, recovery::ReadOf::kAll, place.scratch, place.progress));
   const auto history = std::make_shared<const recovery::History>(std::move(read));
   PastStates states(place.env, place.clock, *history, place.scratch, place.progress);
-  ETCDPP_ASSIGN(const std::vector<std::string> doubts, states.check_snapshots());
+  ETCDPP_ASSIGN(std::vector<std::string> doubts, states.check_snapshots());
+  for (std::string& doubt : recovery::doubts_about_history(history->members)) doubts.push_back(std::move(doubt));
   std::vector<Source> sources;
   for (recovery::Way& way : ways_to_try(recovery::find_ways(history->members), wish)) {
     sources.emplace_back([history, way = std::move(way), place, doubts](Past& past) -> base::Result<Reading> {
