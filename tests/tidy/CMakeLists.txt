@@ -17,3 +17,8 @@ foreach(linter clang_format clang_tidy ruff mypy gofmt go_vet shellcheck)
   set_tests_properties(lint_${linter} PROPERTIES LABELS "tidy" TIMEOUT 1800 SKIP_RETURN_CODE 77)
 endforeach()
 set_tests_properties(lint_clang_tidy tidy_headers tidy_locks PROPERTIES PROCESSORS 2)
+
+# The pages in docs/reference say what the programs say.
+add_test(NAME reference
+  COMMAND Python3::Interpreter "${CMAKE_SOURCE_DIR}/scripts/reference" --check --bin "$<TARGET_FILE_DIR:etcdppd>")
+set_tests_properties(reference PROPERTIES LABELS "tidy" TIMEOUT 300)
