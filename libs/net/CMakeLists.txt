@@ -5,9 +5,11 @@ get_target_property(nghttp2_includes PkgConfig::nghttp2 INTERFACE_INCLUDE_DIRECT
 if(nghttp2_includes)
   set(CMAKE_REQUIRED_INCLUDES ${nghttp2_includes})
 endif()
-check_symbol_exists(nghttp2_option_set_stream_reset_rate_limit "nghttp2/nghttp2.h" ETCDPP_HAVE_NGHTTP2_RESET_RATE_DECLARED)
+set(CMAKE_REQUIRED_LIBRARIES ${nghttp2_LINK_LIBRARIES})
+check_symbol_exists(nghttp2_option_set_stream_reset_rate_limit "nghttp2/nghttp2.h" ETCDPP_HAVE_NGHTTP2_RESET_RATE)
 check_symbol_exists(NGHTTP2_EXTPRI_DEFAULT_URGENCY "nghttp2/nghttp2.h" ETCDPP_HAVE_NGHTTP2_EXTPRI_DECLARED)
 unset(CMAKE_REQUIRED_INCLUDES)
+unset(CMAKE_REQUIRED_LIBRARIES)
 
 # Every gRPC call passes the first eight files. The release preset compiles them as one, so that calls between them are
 # cheap.
@@ -65,7 +67,7 @@ etcdpp_add_library(net
     src/tls/verifier.cc
   DEPS etcdpp::base
   PRIVATE_DEPS PkgConfig::nghttp2 OpenSSL::SSL OpenSSL::Crypto ZLIB::ZLIB resolv)
-if(ETCDPP_HAVE_NGHTTP2_RESET_RATE_DECLARED)
+if(ETCDPP_HAVE_NGHTTP2_RESET_RATE)
   target_compile_definitions(etcdpp_net PRIVATE ETCDPP_NGHTTP2_RESET_RATE=1)
 endif()
 
