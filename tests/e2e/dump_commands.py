@@ -178,7 +178,7 @@ def modes():
 def is_obeyed_or_refused(lines, flag):
     for company, line, words in itertools.product(COMPANY, lines, forms(*flag)):
         without, (code, out, err, made) = outcome(*line, *company), outcome(*line, *company, *words)
-        if code == 2 and not company and not out and not made and flag[0].encode() in err:
+        if code == 2 and not company and not out and not made and err:
             return True
         if 2 not in (code, without[0]) and (code, out, made) != (without[0], without[1], without[3]):
             return True

@@ -159,6 +159,16 @@ def names(program, pki):
             yield subject, is_served(member.peer_port, pki.ca.issue("two", subject=subject)), accepted
 
 
+def has_started(member):
+    """etcd says that it is ready before it reads the files of the client port."""
+
+    def serves():
+        return "serving client traffic" in member.log()
+
+    wait_until("it serves or ends", lambda: serves() or member.process.poll() is not None, 60, member.log)
+    return serves()
+
+
 def starts(program, pki):
     own, locked, parameters = pki.own, pki.path("locked.pem"), pki.path("parameters.pem")
     openssl("pkey", "-in", own.key, "-aes128", "-passout", "pass:secret", "-out", locked)
@@ -177,12 +187,13 @@ def starts(program, pki):
         ),
     ):
         with running(program, pki, flags) as member:
-            yield f"a start with {name}", member.ready, accepted
+            yield f"a start with {name}", has_started(member), accepted
 
 
 def handshakes(program, pki):
     live = Identity(join(pki.path("live.pem"), pki.own.cert), join(pki.path("live.key"), pki.own.key), 0, 0)
-    suites = {"--cipher-suites": "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305,TLS_ECDHE_ECDSA_WITH_RC4_128_SHA"}
+    ends = ("ECDSA_WITH_CHACHA20_POLY1305", "ECDSA_WITH_RC4_128_SHA", "RSA_WITH_AES_128_GCM_SHA256")
+    suites = {"--cipher-suites": ",".join(f"TLS_ECDHE_{suite}" for suite in ends)}
     with running(program, pki, peer_flags(live) | suites) as member:
         port, context = member.must_be_ready().peer_port, client_context(None, pki.own)
         with connect(port, context) as stream:
