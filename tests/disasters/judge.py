@@ -181,7 +181,7 @@ class Trial:
                     member.kill()
                     member.wait()
         header, keys = answer
-        told = re.search(r"has (\d+) keys, with the hash (\d+)\. Its revision is (\d+)", report).groups()
+        told = re.search(r"has (\d+) keys?, with the hash (\d+)\. Its revision is (\d+)", report).groups()
         found = len(keys), hashed.get("hash", 0), int(header["revision"])
         require(found == tuple(map(int, told)), "the new cluster is not as reported", f"{found}\n{report}")
         return keys

@@ -111,6 +111,8 @@ def clients(newcomers):
     urls = [f"http://host{i}.{DOMAIN}:{port}" for i, port in enumerate(ports)]
     code, out, err = run("endpoint", "status", "--discovery-srv", DOMAIN)
     check_equal("DNS: the client finds all members", (code, sorted(line.split(", ")[0] for line in out.splitlines())), (0, sorted(urls)))
+    code, out, err = run("endpoint", "status", "--discovery-srv", DOMAIN.partition(".")[0])
+    check_equal("DNS: the search domains complete a short name", (code, len(out.splitlines())), (0, 3))
     code, out, err = run("endpoint", "health", "-d", DOMAIN, "--discovery-srv-name=blue")
     check("DNS: a service with a name has its own records", code == 0 and out.startswith(urls[0]) and len(out.splitlines()) == 1, out + err)
     code, out, err = run("get", "key", "--discovery-srv", DOMAIN, "--insecure-discovery=false", f"--endpoints=127.0.0.1:{ports[0]}")
@@ -142,7 +144,7 @@ def main():
         registry(folder)
         settings = f"{folder}/resolv.conf"
         with open(settings, "w") as file:
-            file.write(f"nameserver {NAME_SERVER}\n")
+            file.write(f"nameserver {NAME_SERVER}\nsearch {DOMAIN.partition('.')[2]}\n")
         inside = f"mount --bind '{settings}' /etc/resolv.conf && exec \"$@\""
         if subprocess.run(["unshare", "--mount", "sh", "-c", inside, "sh", "true"], capture_output=True).returncode != 0:
             print("SKIPPED: DNS: this needs root, `unshare` and a file /etc/resolv.conf", flush=True)

@@ -232,7 +232,7 @@ std::string recover_text(const RecoverReport& report) {
     if (is_left_out(history) && history.recoverable)
       text += command_paragraph("To go on with the history of " + base::printable(recovery::directory_names(report.members, history.members)) + " instead:", {history.command});
   text += command_paragraph("To look closer:", report.inspections());
-  text += "\nThe new cluster has " + std::to_string(report.keys) + " keys, with the hash " + std::to_string(report.hash) + ". Its revision is " + std::to_string(report.revision) + ".";
+  text += "\nThe new cluster has " + count_of(report.keys, "key") + ", with the hash " + std::to_string(report.hash) + ". Its revision is " + std::to_string(report.revision) + ".";
   if (report.revision > report.old_revision)
     text += " The old one was " + std::to_string(report.old_revision) + ". Clients with a cache or a watch notice the difference, and read everything again.";
   text += "\n";
