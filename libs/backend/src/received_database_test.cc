@@ -50,8 +50,8 @@ TEST_CASE("received database: its name contains the index, and nothing else coun
     REQUIRE(base::posix_env().open(own + name, base::OpenMode::kCreate));
   CHECK(*received_databases(base::posix_env(), directory.path()) == std::vector<std::uint64_t>{2, 0xff});
   CHECK(*remove_received(base::posix_env(), directory.path(), 3) == 1);
-  CHECK(*remove_received(base::posix_env(), directory.path()) == 5);
-  CHECK(files_in(directory) == std::vector<std::string>{"data.lmdb", "data.lmdb-lock", "lock"});
+  CHECK(*remove_received(base::posix_env(), directory.path()) == 3);
+  CHECK(files_in(directory) == std::vector<std::string>{"data.lmdb", "data.lmdb-lock", "lock", "received-000000000000000G.lmdb", "received-00000000000000FE.lmdb"});
 }
 
 TEST_CASE("received database: it is open beside the member's own, and then takes its place under its readers") {

@@ -373,7 +373,9 @@ TEST_CASE("file: YAML and JSON, with integers for durations, flags and environme
   CHECK(has_line(line, base::LogLevel::kWarn, "these settings have no effect: they belong to features that are off"));
 
   const std::vector<std::pair<std::string, std::string>> bad{
-      {"snapshot-count: abc", "snapshot-count: invalid value \"abc\": parse error"},
+      {"snapshot-count: abc", "snapshot-count must be a whole number, not the text \"abc\""},
+      {"name: 12", "name must be a text, but 12 is a number or a truth value in YAML; put it in quotes"},
+      {"a: 1\nname: 'open\n", "error converting YAML to JSON: yaml: line 3: found unexpected end of stream while scanning a quoted scalar that begins in line 2"},
       {"watch-progress-notify-interval: 10m", "watch-progress-notify-interval must be a number of nanoseconds, not \"10m\""},
       {"election-timeout: 400", "--election-timeout[400ms] should be at least as 5 times as --heartbeat-interval[100ms]"},
       {"feature-gates: Foo=true", "unrecognized feature gate: Foo"},
