@@ -128,6 +128,10 @@ class Trial:
     def check_refusal(self, report, inputs, choices):
         self.tally["refusals"] += 1
         require(not is_plain(inputs), "the sound directories of one cluster are refused", report)
+        if empty := re.search(r"(d\d+-m\d) has neither a log", report):
+            gone = next(each for each in inputs if each.argument.endswith(empty[1]))
+            require(gone.damage, "a sound directory is called empty", report)
+            return
         offered = {word for choice in choices for word in shlex.split(choice)}
         left_out = [each.argument for each in inputs if each.directory.holds and not each.damage]
         require(offered.issuperset(left_out), "a refusal has no command for a sound directory", report)

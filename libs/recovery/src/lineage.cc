@@ -40,6 +40,8 @@ raft::Index last_committed_request(const MemberFiles& files) {
 /// Whether `later` has the last committed request of `earlier`, or one of its later requests.
 bool continues_log(const MemberFiles& later, const MemberFiles& earlier) {
   if (!later.log || !earlier.log) return false;
+  // A database may have gone its own way after the end of its log, and `later` has no entries that far.
+  if (earlier.reach() > earlier.log->end().value_or(Place{}) && earlier.reach() > later.reach()) return false;
   const raft::Index from = last_committed_request(earlier);
   for (const TermRun& mine : later.log->runs) {
     for (const TermRun& other : earlier.log->runs) {

@@ -181,6 +181,14 @@ TEST_CASE("recovery lineage: a forced member and those that had more are two his
   CHECK(story.complete().certain());
 }
 
+TEST_CASE("recovery lineage: a log that is cut off does not vouch for the database beside it") {
+  Story story;
+  story.log("/torn", 1).found().write(2, 4, 6).commit(2, 6);
+  story.database("/torn", {3, 20}, 12);
+  story.log("/sound", 2).found().write(2, 4, 10).commit(2, 10);
+  CHECK(story.histories({"/torn", "/sound"}) == "0 1");
+}
+
 TEST_CASE("recovery lineage: a copy that was started is told from an older state of the same log") {
   Story story;
   story.log("/m1", 1).found().write(2, 4, 11).commit(2, 10);

@@ -143,7 +143,7 @@ base::Result<std::vector<MemberFiles>> survey_histories(base::Env& env, const st
   for (const std::string& directory : directories) {
     ETCDPP_ASSIGN(MemberFiles files, look_at(env, places_in_data_directory(env, directory), Running::kRefuse, scratch + "/log-" + std::to_string(members.size()), progress));
     if (!files.log && files.databases.empty() && files.unreadable.empty())
-      return base::Error(Errc::kNoData, directory + " has neither a log (member/wal) nor a database (member/etcdpp/data.lmdb or member/snap/db); name the directory that was the member's --data-dir");
+      return base::Error(Errc::kNoData, directory + " has neither a log (member/wal) nor a database (member/etcdpp/data.lmdb or member/snap/db); name the directory that was the member's --data-dir, or leave this one out");
     members.push_back(std::move(files));
   }
   const Lineage lineage = find_lineage(members);
