@@ -12,4 +12,5 @@ etcdpp_add_fuzz_target(http1_response SOURCE http1_response.cc LIBRARIES base ne
 etcdpp_add_fuzz_target(peer_streams SOURCE peer_streams.cc LIBRARIES base raft proto net transport)
 etcdpp_add_fuzz_target(kubernetes SOURCE kubernetes.cc LIBRARIES base raft proto kubernetes)
 etcdpp_add_fuzz_target(certificates SOURCE certificates.cc LIBRARIES base net DEPS etcdpp_test_support OpenSSL::Crypto MAX_SIZE 256)
+set_source_files_properties("${CMAKE_SOURCE_DIR}/libs/config/src/help.cc" PROPERTIES COMPILE_DEFINITIONS "ETCDPP_VERSION=\"${PROJECT_VERSION}\"")
 etcdpp_add_fuzz_target(config_file SOURCE config_file.cc LIBRARIES base config SEEDS tests/fuzz/config_file.yml)

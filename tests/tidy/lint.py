@@ -109,7 +109,7 @@ def clang_tidy(files):
             unit.writelines(f'#include "{path}"\n' for path in paths)
             unit.flush()
             options = [f"--config-file={ROOT}/.clang-tidy", f"--header-filter={'|'.join(paths)}", "--quiet"]
-            found = run(program, *options, unit.name, "--", "-std=c++23", "-w", *flags)
+            found = run(program, *options, unit.name, "--", "-std=c++23", "-w", *flags, f"-I{ROOT}/tests")
         if "clang-diagnostic-error" in found and len(paths) > 1:  # two of them use the same private name
             half = len(paths) // 2
             return check(flags, paths[:half]) + check(flags, paths[half:])

@@ -20,7 +20,7 @@ base::Result<Reading> read_cluster(client::Client& client, client::CallOptions h
   any.set_count_only(true);
   ETCDPP_ASSIGN(const std::int64_t oldest, compacted_revision(client, how));
   ETCDPP_ASSIGN(const etcdserverpb::RangeResponse now, client.range(any, how));
-  const Reading reading{.span = {.oldest = oldest, .newest = now.header().revision()}};
+  Reading reading{.span = {.oldest = oldest, .newest = now.header().revision()}};
 
   progress.begin("reading the history", 0);
   bool overtaken = false;

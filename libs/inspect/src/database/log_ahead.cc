@@ -68,7 +68,7 @@ std::filesystem::path directory_above(const std::filesystem::path& path) {
 }  // namespace
 
 base::Result<std::optional<LogAhead>> find_log_ahead(base::Env& env, const std::string& path) {
-  const std::optional<LogAhead> nothing;
+  std::optional<LogAhead> nothing;
   const auto file = find_database(env, path);
   if (!file) return nothing;
   const std::filesystem::path name = std::filesystem::path(*file).filename();

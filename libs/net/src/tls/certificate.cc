@@ -143,7 +143,7 @@ base::Result<Certificate> certificate_from(X509* x509) {
   facts.issuer = name_text(X509_get_issuer_name(x509));
   facts.common_name = last_common_name(X509_get_subject_name(x509));
   facts.serial = serial_text(X509_get0_serialNumber(x509));
-  const Certificate certificate(parsed);
+  Certificate certificate(parsed);
   const auto refuse = [&](const std::string& why) { return bad_certificate(why + " in " + certificate.description()); };
   if (ASN1_STRING_type(X509_get0_serialNumber(x509)) == V_ASN1_NEG_INTEGER)
     return refuse("x509: negative serial number");

@@ -50,7 +50,7 @@ std::string doubt_about_certificate(int alert, CertificateRole role) {
 }  // namespace
 
 std::string explain_alert(int alert, const Credentials& credentials, CertificateRole role) {
-  const std::string text = "remote error: tls: " + alert_name(alert);
+  std::string text = "remote error: tls: " + alert_name(alert);
   if (alert == SSL_AD_PROTOCOL_VERSION) return text + kCompareVersions;
   const Identity* const identity = credentials.identity(role);
   const std::string give_one =
@@ -69,7 +69,7 @@ std::string explain_alert(int alert, const Credentials& credentials, Certificate
 
 std::string explain_openssl_error(const Credentials& credentials, CertificateRole role) {
   const unsigned long error = ERR_peek_error();
-  const std::string text = "tls: " + take_openssl_error();
+  std::string text = "tls: " + take_openssl_error();
   if (ERR_GET_LIB(error) != ERR_LIB_SSL) return text;
   switch (ERR_GET_REASON(error)) {
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
