@@ -48,18 +48,25 @@ void CompactionEvidence::add(const SavedRow& row) {
   }
   if (!row.in_parts) other_leaves_.add(row.page, at->revision);
   has_candidates_ |= row.lost;
-  keys_[value_hash(kv->key)].push_back({.at = *at,
-                                        .created = kv->create_revision,
-                                        .version = kv->version,
-                                        .leaves = 1,
-                                        .in_damaged_range = row.in_damaged_range,
-                                        .in_parts = row.in_parts});
+  ungrouped_.emplace_back(value_hash(kv->key), Known{.at = *at,
+                                                     .created = kv->create_revision,
+                                                     .version = kv->version,
+                                                     .leaves = 1,
+                                                     .in_damaged_range = row.in_damaged_range,
+                                                     .in_parts = row.in_parts});
+}
+
+void CompactionEvidence::group_by_key() {
+  if (ungrouped_.empty()) return;
+  keys_.reserve(ungrouped_.size());
+  for (; !ungrouped_.empty(); ungrouped_.pop_front()) keys_[ungrouped_.front().first].push_back(ungrouped_.front().second);
 }
 
 void CompactionEvidence::add_tree_row(const SavedRow& row) {
   const auto at = mvcc::decode_row_key(row.key);
   const auto kv = mvcc::decode_key_value(row.value);
   if (!at || !kv) return;
+  group_by_key();
   tree_rows_ += at->revision.main <= compacted_;
   if (const auto there = keys_.find(value_hash(kv->key)); there != keys_.end())
     there->second.push_back({.at = *at, .created = kv->create_revision, .version = kv->version, .in_tree = true});
@@ -94,6 +101,7 @@ void CompactionEvidence::merge_copies(std::vector<Known>& rows) {
 }
 
 void CompactionEvidence::decide() {
+  group_by_key();
   tree_leaves_.sort();
   other_leaves_.sort();
   for (auto& [hash, rows] : keys_) {

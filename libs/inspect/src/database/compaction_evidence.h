@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -77,6 +78,7 @@ class CompactionEvidence {
     std::uint64_t page_ = 0;
   };
 
+  void group_by_key();
   bool earlier_tree_has(const mvcc::Revision& revision) const;
   void merge_copies(std::vector<Known>& rows);
   Verdict judge(const std::vector<Known>& rows, std::size_t i) const;
@@ -84,6 +86,8 @@ class CompactionEvidence {
   std::int64_t compacted_ = 0;
   bool mark_in_tree_ = false;
   bool has_candidates_ = false;
+  /// The rows of the first pass. Grouping them is costly, and needed only if there are candidates.
+  std::deque<std::pair<std::uint64_t, Known>> ungrouped_;
   /// The rows from outside of the tree, and the rows of the tree with the same key, by the hash of the key.
   std::unordered_map<std::uint64_t, std::vector<Known>> keys_;
   Leaves tree_leaves_, other_leaves_;
