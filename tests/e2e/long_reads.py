@@ -16,8 +16,7 @@ import tempfile
 import time
 
 sys.dont_write_bytecode = True
-from member import check, check_equal, end
-from over_tls import Member
+from member import Member, check, check_equal, end
 from raw_calls import PUT, RANGE, Call, Honest, fields, first, memory_mb, number, part, put_request, range_request, txn_request
 from sides.slow_readers import SlowReader
 
