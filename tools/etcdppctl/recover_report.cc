@@ -50,7 +50,7 @@ std::string paragraph(const std::string& heading, const std::vector<std::string>
   return text;
 }
 
-/// A command is quoted for the shell already, and must keep its bytes.
+/// Lists commands below a heading. They are not escaped like other text, because the operator pastes them into a shell.
 std::string command_paragraph(const std::string& heading, const std::vector<std::string>& commands) {
   if (commands.empty()) return "";
   std::string text = "\n" + heading + "\n";

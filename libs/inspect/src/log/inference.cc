@@ -287,8 +287,8 @@ base::Result<> Inference::confirm(std::int64_t revision) {
   return ask_for_key(revision_);
 }
 
-// Lists the writes that the request asks for, and marks those that it may not have made. `fitting` is 0, or a revision
-// of the database that may be the result of the entry.
+// Lists the writes that the request asks for, and marks those that it may not have made. `fitting` is the revision in
+// the database that this entry may have produced, or 0 if there is none.
 void Inference::foresee(const EntryView& entry, const Outlook& outlook, Between before, std::int64_t fitting) {
   const bool revocation = entry.kind == "lease_revoke";
   for (const Outlook::Step& each : outlook.steps) {

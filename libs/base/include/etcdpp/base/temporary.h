@@ -47,7 +47,7 @@ class TemporaryFile {
   bool owned_ = true;
 };
 
-/// A directory for unfinished work. It is named and removed like a TemporaryFile, with everything in it.
+/// A directory for unfinished work, named like a TemporaryFile. Unless published, it is removed with its contents.
 class TemporaryDirectory {
  public:
   static Result<TemporaryDirectory> create(Env& env, const std::string& stem, std::string_view suffix,

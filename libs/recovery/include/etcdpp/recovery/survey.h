@@ -78,7 +78,7 @@ struct LogFacts {
   raft::Term first_term = 0;
 
   std::optional<Place> end() const;
-  /// The checksum of an entry. It is 0 if the log does not have the entry, or if another cluster could have the same one.
+  /// The checksum of an entry's data. It is 0 if the entry is missing, empty, or names a founding member: these tell no two clusters apart.
   std::uint32_t checksum_of(raft::Index index) const;
   /// Whether the log still has its first entries, and shows that `snapshot restore` has written them.
   bool begins_with_restore() const;
