@@ -16,6 +16,7 @@ import sys
 import tempfile
 import urllib.request
 
+from frames import PREFACE, call_headers, frame
 from member import Member, check, check_equal, end, free_port, read, wait_until
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -32,15 +33,8 @@ def member(flags=(), **how):
             started.end(kill=True)
 
 
-def frame(kind, flags, stream, body=b""):
-    return struct.pack(">I", len(body))[1:] + struct.pack(">BBI", kind, flags, stream) + body
-
-
 def opening(stream, method):
-    fields = {":method": "POST", ":scheme": "http", ":path": method, ":authority": "localhost"}
-    fields |= {"content-type": "application/grpc", "te": "trailers"}
-    block = "".join(f"\0{chr(len(name))}{name}{chr(len(value))}{value}" for name, value in fields.items())
-    return frame(HEADERS, 4, stream, block.encode())
+    return frame(HEADERS, 4, stream, call_headers(method))
 
 
 class Http2:
@@ -50,7 +44,7 @@ class Http2:
         self.socket = socket.create_connection(("127.0.0.1", port), 60)
         self.file, self.seen = self.socket.makefile("rb"), set()
         self.send = self.socket.sendall
-        self.send(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0))
+        self.send(PREFACE + frame(SETTINGS, 0, 0))
         self.send(frame(WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 24)))
 
     def await_frames(self, kind, streams):

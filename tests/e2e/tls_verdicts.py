@@ -28,6 +28,7 @@ from certificates import (
     peer_flags,
 )
 from etcd_tools import etcd_tools
+from frames import PREFACE, SETTINGS
 from member import ENV, Member, check_equal, end, free_port, wait_until
 from tls_members import url_flags
 
@@ -116,8 +117,7 @@ def is_served(place, identity, version=VERSIONS[1], grpc=False):
     context = client_context(None, identity, ["h2"] if grpc else [])
     context.minimum_version = context.maximum_version = version
     with contextlib.suppress(OSError), connect(place, context) as stream:
-        preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0"
-        stream.sendall(preface if grpc else b"GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n")
+        stream.sendall(PREFACE + SETTINGS if grpc else b"GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n")
         return stream.recv(1) != b""
     return False
 

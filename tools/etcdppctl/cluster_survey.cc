@@ -5,7 +5,7 @@
 #include <thread>
 #include <utility>
 
-#include <etcdpp/client/endpoint.h>
+#include <etcdpp/client/tls.h>
 
 #include "go_text.h"
 #include "metrics_page.h"
@@ -101,8 +101,7 @@ std::string try_read(client::Client& client, client::CallOptions how) {
 std::string ClusterSurvey::identity_of(const std::string& endpoint) const {
   const auto where = client::parse_endpoint(endpoint);
   if (!where) return endpoint;
-  const bool tls = where->tls == client::EndpointTls::kOn || (where->tls == client::EndpointTls::kByOptions && options_.tls.enabled);
-  return (tls ? "tls " : "plain ") + where->target;
+  return client::url_of(*where, client::uses_tls(*where, options_.tls));
 }
 
 std::vector<EndpointAnswer> ClusterSurvey::ask_each(const std::vector<std::string>& endpoints, client::CallOptions how) {

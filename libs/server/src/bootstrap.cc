@@ -8,6 +8,7 @@
 #include <etcdpp/backend/database_file.h>
 #include <etcdpp/backend/errc.h>
 #include <etcdpp/base/shell_command.h>
+#include <etcdpp/base/temporary.h>
 #include <etcdpp/config/identity.h>
 #include <etcdpp/exchange/advice.h>
 #include <etcdpp/wal/layout.h>
@@ -35,11 +36,6 @@ AppliedStateOptions state_options(const BootstrapOptions& o, std::uint64_t clust
           .lessor = o.lessor,
           .observer = o.observer,
           .threads = o.threads};
-}
-
-std::string parent_of(const std::string& path) {
-  const std::string parent = std::filesystem::path(path + "/.").parent_path().parent_path().string();
-  return parent.empty() ? "." : parent;
 }
 
 /// Checks the access to all files and directories that a start opens, before it reads any of them.
@@ -259,7 +255,7 @@ base::Result<Bootstrapped> bootstrap(const BootstrapOptions& options) {
   ETCDPP_TRY(env.make_directories(options.config.snap_dir()));
   // The names of the files must also survive a power loss, whoever created them. Otherwise, durable data could not be
   // found.
-  ETCDPP_TRY(env.sync_directory(parent_of(data_dir)));
+  ETCDPP_TRY(env.sync_directory(base::parent_directory(data_dir)));
   ETCDPP_TRY(env.sync_directory(data_dir));
   ETCDPP_TRY(env.sync_directory(options.config.member_dir()));
   return is_new ? begin_new(options, std::move(boot)) : restart(options);

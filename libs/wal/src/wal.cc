@@ -1,5 +1,6 @@
 // Hop 7 of a Put: see docs/LIFE_OF_A_PUT.md
 
+#include <etcdpp/base/temporary.h>
 #include <etcdpp/wal/wal.h>
 
 #include <algorithm>
@@ -59,8 +60,8 @@ base::Result<std::unique_ptr<Wal>> Wal::create(base::Env& env, const std::string
     for (const std::string& name : names) ETCDPP_TRY(env.remove(directory + "/" + name));
   }
   // New directories must be durable in the directories that contain them.
-  std::vector<std::string> holders = {parent_of(directory)};
-  while (!env.exists(holders.back()) && holders.back() != parent_of(holders.back())) holders.push_back(parent_of(holders.back()));
+  std::vector<std::string> holders = {base::parent_directory(directory)};
+  while (!env.exists(holders.back()) && holders.back() != base::parent_directory(holders.back())) holders.push_back(base::parent_directory(holders.back()));
 
   ETCDPP_TRY(env.make_directories(holders.front(), 0700));
   // Anything else with this name stays. It may be a log that the operator has moved aside.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <etcdpp/base/temporary.h>
 #include <etcdpp/wal/wal.h>
 
 #include "copy_file.h"
@@ -86,7 +87,7 @@ base::Result<Wal::Opened> Wal::open_once(base::Env& env, const std::string& dire
   // What was read may have been in memory only, and raft relies on it from now on.
   if (!options.unsafe_no_fsync) ETCDPP_TRY(tail.sync_data());
   ETCDPP_TRY(env.sync_directory(directory));
-  ETCDPP_TRY(env.sync_directory(parent_of(directory)));
+  ETCDPP_TRY(env.sync_directory(base::parent_directory(directory)));
 
   Opened opened;
   opened.wal.reset(new Wal(env, directory, options));
