@@ -2,10 +2,12 @@
 # not link this room.
 etcdpp_add_library(inspect
   SOURCES
-    src/log/diff.cc src/log/dump.cc src/log/entry_view.cc src/log/errc.cc src/log/filter.cc src/log/frame_printer.cc
-    src/log/frame_walker.cc src/log/history.cc src/log/log_check.cc src/log/log_files.cc src/log/log_walker.cc src/log/minimal_version.cc
-    src/log/output.cc src/log/payload_text.cc src/log/record_shape.cc src/log/records.cc src/log/salvage.cc src/log/schema.cc src/log/store_model.cc
-    src/log/summary.cc src/log/text_out.cc src/log/verdict_text.cc src/log/write_documents.cc src/log/verify.cc
+    src/log/errc.cc src/log/entries/entry_view.cc src/log/entries/minimal_version.cc src/log/entries/schema.cc
+    src/log/walk/frame_walker.cc src/log/walk/log_check.cc src/log/walk/log_files.cc src/log/walk/log_walker.cc
+    src/log/walk/record_shape.cc src/log/text/output.cc src/log/text/payload_text.cc src/log/text/text_out.cc
+    src/log/text/verdict_text.cc src/log/history/store_model.cc src/log/frames/filter.cc src/log/frames/frame_printer.cc
+    src/log/frames/write_documents.cc src/log/commands/diff.cc src/log/commands/dump.cc src/log/commands/history.cc
+    src/log/commands/records.cc src/log/commands/salvage.cc src/log/commands/summary.cc src/log/commands/verify.cc
     src/database/auth_command.cc src/database/bolt_history.cc src/database/bolt_salvage.cc src/database/bolt_source.cc
     src/database/buckets_command.cc src/database/compaction_evidence.cc src/database/diff_command.cc
     src/database/export_command.cc src/database/files.cc src/database/get_command.cc src/database/hash_command.cc src/database/history_command.cc
@@ -17,18 +19,20 @@ etcdpp_add_library(inspect
     src/database/key_change.cc src/hot_prefixes.cc
     src/database/excerpt.cc src/database/history_difference.cc src/log_ahead.cc src/database/lost_ranges.cc
     src/database/older_commit.cc src/database/one_commit.cc
-    src/log/effective_log.cc src/log/history_printer.cc src/log/inference.cc src/log/key_knowledge.cc src/log/logged_keys.cc
-    src/log/refusals.cc src/log/request_parts.cc src/log/v2_keys.cc src/log/witness.cc src/log/logged_users.cc
-    src/database/cataloged_file.cc src/database/key_catalog.cc src/log/frame_details.cc src/log/log_map.cc
+    src/log/entries/request_parts.cc src/log/walk/effective_log.cc src/log/history/history_printer.cc
+    src/log/history/inference.cc src/log/history/key_knowledge.cc src/log/history/logged_keys.cc
+    src/log/history/logged_users.cc src/log/history/refusals.cc src/log/history/v2_keys.cc src/log/history/witness.cc
+    src/database/cataloged_file.cc src/database/key_catalog.cc src/log/frames/frame_details.cc src/log/commands/log_map.cc
   DEPS etcdpp::base etcdpp::wal etcdpp::bolt etcdpp::backend etcdpp::mvcc etcdpp::exchange etcdpp::kubernetes
   PRIVATE_DEPS etcdpp::auth etcdpp::proto etcdpp::messages fmt::fmt $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 
 etcdpp_add_test(inspect_log_test
-  SOURCES src/hot_prefixes_test.cc src/log/dump_test.cc src/log/questions_test.cc src/log/salvage_test.cc src/log/samples_test.cc src/log/schema_test.cc
-    src/log/incomplete_log_test.cc
+  SOURCES
+    src/hot_prefixes_test.cc
+    src/log/entries/schema_test.cc src/log/commands/dump_test.cc src/log/commands/incomplete_log_test.cc
+    src/log/commands/questions_test.cc src/log/commands/salvage_test.cc src/log/commands/samples_test.cc
   DEPS etcdpp::inspect etcdpp::auth etcdpp::proto etcdpp::messages etcdpp_test_support nlohmann_json::nlohmann_json)
 set_target_properties(inspect_log_test PROPERTIES UNITY_BUILD OFF)  # each of its files has a log of its own by the same name
-target_include_directories(inspect_log_test PRIVATE src/log)
 
 etcdpp_add_test(inspect_database_test
   SOURCES src/database/commands_test.cc src/database/damage_test.cc src/database/lost_tree_test.cc src/database/samples_test.cc

@@ -15,62 +15,64 @@ unset(CMAKE_REQUIRED_LIBRARIES)
 # cheap.
 etcdpp_add_library(net
   SOURCES
-    src/connection.cc
-    src/grpc_server.cc
-    src/http2_call.cc
-    src/http2_receive.cc
-    src/http2_session.cc
-    src/io_thread.cc src/loop_seat.cc
-    src/thread_state.cc
-    src/timer_wheel.cc
-    src/block_pool.cc
-    src/basics/byte_stream.cc
-    src/client_connection.cc
-    src/dial.cc
+    src/listener/connection.cc
+    src/http2/grpc_server.cc
+    src/http2/http2_call.cc
+    src/http2/http2_receive.cc
+    src/http2/http2_session.cc
+    src/loop/io_thread.cc
+    src/loop/loop_seat.cc
+    src/listener/thread_state.cc
+
     src/errc.cc
-    src/exchange.cc
-    src/grpc_call.cc
-    src/gzip.cc
-    src/host_lookups.cc
-    src/http1.cc
-    src/http1_body.cc
-    src/http1_head.cc
-    src/http1_parser.cc
-    src/http1_response_parser.cc
-    src/http1_session.cc
-    src/http2_request.cc
-    src/http2_request_table.cc
-    src/http_client.cc
-    src/listen_url.cc
-    src/listener.cc
-    src/service_records.cc
-    src/status.cc
-    src/knock.cc
-    src/address_check.cc
-    src/tls/certificate.cc
+    src/basics/byte_stream.cc
+    src/loop/block_pool.cc
+    src/loop/timer_wheel.cc
+    src/certificates/certificate.cc
+    src/certificates/host_names.cc
+    src/certificates/reverse_lookup.cc
+    src/certificates/self_signed.cc
+    src/certificates/system_roots.cc
+    src/certificates/tls_files.cc
+    src/certificates/verifier.cc
     src/tls/credential_files.cc
     src/tls/credentials.cc
     src/tls/diagnosis.cc
     src/tls/handshake.cc
     src/tls/handshake_pool.cc
-    src/tls/host_names.cc
-    src/incoming_handshakes.cc
-    src/outgoing_handshake.cc
-    src/tls/reverse_lookup.cc
-    src/tls/self_signed.cc
-    src/tls/system_roots.cc
     src/tls/tls.cc
     src/tls/tls_context.cc
     src/tls/tls_failure.cc
-    src/tls/tls_files.cc
     src/tls/tls_stream.cc
-    src/tls/verifier.cc
-    src/grpc_client.cc
-    src/grpc_link.cc
-    src/outgoing_call.cc
-    src/relay_session.cc
-    src/server_url.cc
-    src/check_servers.cc
+    src/dial/check_servers.cc
+    src/dial/dial.cc
+    src/dial/host_lookups.cc
+    src/dial/knock.cc
+    src/dial/outgoing_handshake.cc
+    src/dial/service_records.cc
+    src/http1/client_connection.cc
+    src/http1/exchange.cc
+    src/http1/http1.cc
+    src/http1/http1_body.cc
+    src/http1/http1_head.cc
+    src/http1/http1_parser.cc
+    src/http1/http1_response_parser.cc
+    src/http1/http1_session.cc
+    src/http1/http_client.cc
+    src/http1/server_url.cc
+    src/http2/grpc_call.cc
+    src/http2/grpc_client.cc
+    src/http2/grpc_link.cc
+    src/http2/gzip.cc
+    src/http2/http2_request.cc
+    src/http2/http2_request_table.cc
+    src/http2/outgoing_call.cc
+    src/http2/status.cc
+    src/listener/address_check.cc
+    src/listener/incoming_handshakes.cc
+    src/listener/listen_url.cc
+    src/listener/listener.cc
+    src/listener/relay_session.cc
   DEPS etcdpp::base
   PRIVATE_DEPS PkgConfig::nghttp2 OpenSSL::SSL OpenSSL::Crypto ZLIB::ZLIB resolv)
 if(ETCDPP_HAVE_NGHTTP2_RESET_RATE)
@@ -83,29 +85,29 @@ endif()
 
 etcdpp_add_test(net_test
   SOURCES
-    src/block_pool_test.cc
-    src/grpc_wire_test.cc
+    src/loop/block_pool_test.cc
+    src/http2/grpc_wire_test.cc
     src/hostile_test.cc
-    src/http1_test.cc
-    src/http2_request_test.cc
-    src/http_client_test.cc
-    src/http_upload_test.cc
-    src/loop_seat_test.cc
+    src/http1/http1_test.cc
+    src/http2/http2_request_test.cc
+    src/http1/http_client_test.cc
+    src/http1/http_upload_test.cc
+    src/loop/loop_seat_test.cc
     src/net_unit_test.cc
     src/session_fuzz_test.cc
     src/test_client.cc
-    src/timer_wheel_test.cc
+    src/loop/timer_wheel_test.cc
   DEPS etcdpp::net PkgConfig::nghttp2)
 
 etcdpp_add_test(net_tls_test
-  SOURCES src/test_client.cc src/tls/tls_stream_test.cc src/tls/tls_test.cc src/tls/verifier_test.cc
+  SOURCES src/test_client.cc src/tls/tls_stream_test.cc src/tls/tls_test.cc src/certificates/verifier_test.cc
   DEPS etcdpp::net etcdpp_test_support OpenSSL::SSL OpenSSL::Crypto PkgConfig::nghttp2)
 
-etcdpp_add_test(net_client_test SOURCES src/grpc_client_test.cc DEPS etcdpp::net)
+etcdpp_add_test(net_client_test SOURCES src/http2/grpc_client_test.cc DEPS etcdpp::net)
 
 if(TARGET etcdpp::stubs)
   etcdpp_add_test(net_grpcpp_test
-    SOURCES src/grpcpp_test.cc src/test_client.cc
+    SOURCES src/http2/grpcpp_test.cc src/test_client.cc
     DEPS etcdpp::net etcdpp::stubs PkgConfig::nghttp2)
   if(ETCDPP_SANITIZE MATCHES "thread")
     target_sources(net_grpcpp_test PRIVATE "${CMAKE_SOURCE_DIR}/tests/support/grpc_under_tsan.cc")

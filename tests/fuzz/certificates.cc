@@ -6,10 +6,10 @@
 #include <string>
 #include <string_view>
 
+#include "certificates/certificate.h"
+#include "certificates/host_names.h"
+#include "certificates/tls_files.h"
 #include "support/test_certificates.h"
-#include "tls/certificate.h"
-#include "tls/host_names.h"
-#include "tls/tls_files.h"
 
 namespace {
 

@@ -11,7 +11,7 @@
 #include <etcdpp/net/listener.h>
 
 #include <etcdpp/net/gzip.h>
-#include "receive_budget.h"
+#include "loop/receive_budget.h"
 #include "basics/token_bucket.h"
 
 using namespace etcdpp;

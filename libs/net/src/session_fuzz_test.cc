@@ -7,8 +7,8 @@
 #include <etcdpp/base/random.h>
 #include <etcdpp/net/gzip.h>
 
-#include "http1_session.h"
-#include "http2_session.h"
+#include "http1/http1_session.h"
+#include "http2/http2_session.h"
 #include "test_client.h"
 #include "test_server.h"
 

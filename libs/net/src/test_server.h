@@ -10,7 +10,7 @@
 
 #include <etcdpp/net/listener.h>
 
-#include "session.h"
+#include "loop/session.h"
 
 namespace etcdpp::net {
 

@@ -4,7 +4,7 @@
 
 #include <etcdpp/net/errc.h>
 
-#include "certificate.h"
+#include "certificates/certificate.h"
 #include "tls_context.h"
 
 namespace etcdpp::net {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "certificate.h"
+#include "certificates/certificate.h"
 
 namespace etcdpp::net {
 namespace {

@@ -7,8 +7,8 @@
 #include <etcdpp/net/certificates.h>
 #include <etcdpp/net/tls.h>
 
-#include "openssl.h"
-#include "tls_files.h"
+#include "certificates/openssl.h"
+#include "certificates/tls_files.h"
 
 namespace etcdpp::net {
 

@@ -5,7 +5,7 @@
 
 #include <etcdpp/net/errc.h>
 
-#include "certificate.h"
+#include "certificates/certificate.h"
 #include "tls_stream.h"
 
 namespace etcdpp::net {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 
-#include "certificate.h"
-#include "host_names.h"
+#include "certificates/certificate.h"
+#include "certificates/host_names.h"
 #include "tls_failure.h"
 
 namespace etcdpp::net {

@@ -16,9 +16,9 @@
 #include <etcdpp/net/errc.h>
 #include <etcdpp/net/http_client.h>
 
+#include "certificates/openssl.h"
 #include "failure_log.h"
 #include "handshake_pool.h"
-#include "openssl.h"
 #include "test_client.h"
 #include "test_server.h"
 #include "tls_testing.h"

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include <etcdpp/auth/checks.h>
+#include <etcdpp/auth/state.h>
+
+#include "log/entries/entry_view.h"
+
+namespace etcdpp::inspect::log {
+
+/// The users and roles that result from a log, beginning with its first entry. The verdicts are those of the library
+/// `auth`, and so those of every member. One owner.
+class LoggedUsers {
+ public:
+  /// Judges the sender of the request, and applies it if it changes users or roles. The result is empty, or the reason
+  /// for refusing it, as etcd logs it.
+  std::string apply(const EntryView& entry, const auth::AllKeysOfLease& leases);
+
+  std::uint64_t revision() const { return state_->revision(); }
+
+ private:
+  std::shared_ptr<const auth::State> state_ = std::make_shared<const auth::State>();
+};
+
+}  // namespace etcdpp::inspect::log
