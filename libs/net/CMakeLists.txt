@@ -60,6 +60,7 @@ etcdpp_add_library(net
     src/http1/http1_session.cc
     src/http1/http_client.cc
     src/http1/server_url.cc
+    src/http2/flood_limits.cc
     src/http2/grpc_call.cc
     src/http2/grpc_client.cc
     src/http2/grpc_link.cc

@@ -16,12 +16,6 @@ namespace {
 
 constexpr base::Duration kHeaderBlockTimeout = std::chrono::seconds(10);
 constexpr base::Duration kDrainNoticeTimeout = std::chrono::seconds(1);
-/// As in grpc-go, a client without open streams may send one ping in this time, even if it may not ping then.
-constexpr base::Duration kPingWithoutStreams = std::chrono::hours(2);
-constexpr base::Duration kSettledCall = std::chrono::milliseconds(500);
-constexpr unsigned kMaxPingStrikes = 2;
-/// For some frames, nghttp2 looks at every open stream. Looking at this many streams costs as much as another frame.
-constexpr double kStreamsPerToken = 256;
 /// The limit for decoded headers and compressed messages of one read. The rest waits for the next turn. A small frame
 /// may refer to large headers, and requests without a body cost the most for their size. This limit is reached after
 /// about 2,000 requests, or one to two milliseconds.
@@ -90,30 +84,8 @@ struct Http2Callbacks {
   /// time.
   static int on_begin_frame(nghttp2_session*, const nghttp2_frame_hd* hd, void* user) {
     Http2Session& s = self(user);
-    const double streams = s.open_streams_ / kStreamsPerToken;
-    bool fine = true;
-    switch (hd->type) {
-      case NGHTTP2_DATA: fine = hd->length != 0 || (hd->flags & NGHTTP2_FLAG_END_STREAM) != 0 || s.count_control(); break;
-      case NGHTTP2_HEADERS:
-#ifndef ETCDPP_NGHTTP2_EXTPRI
-        if ((hd->flags & NGHTTP2_FLAG_PRIORITY) != 0 && streams >= 1) fine = s.count_control(streams);
-#endif
-        break;
-      case NGHTTP2_WINDOW_UPDATE:
-      case NGHTTP2_RST_STREAM:
-      case NGHTTP2_GOAWAY:
-      case NGHTTP2_CONTINUATION: break;
-      case NGHTTP2_PING:
-        // grpc-go measures the bandwidth with a PING for the data that it receives. On a fast network, these are
-        // thousands per second.
-        fine = ((hd->flags & NGHTTP2_FLAG_ACK) == 0 && s.sent_since_ping_) || s.count_control();
-        break;
-      // Each new INITIAL_WINDOW_SIZE changes the window of every stream, and a frame may contain many of them.
-      case NGHTTP2_SETTINGS: fine = s.count_control(1 + static_cast<double>(hd->length / kSettingBytes) * streams); break;
-      case NGHTTP2_PRIORITY: fine = s.count_control(1 + streams); break;
-      default: fine = s.count_control();
-    }
-    return fine ? 0 : NGHTTP2_ERR_CALLBACK_FAILURE;
+    const double cost = s.floods_.cost_of_frame(hd->type, hd->flags, hd->length, s.open_streams_);
+    return cost == 0 || s.count_control(cost) ? 0 : NGHTTP2_ERR_CALLBACK_FAILURE;
   }
 
   /// The stream is refused, and its header is not processed.
@@ -191,15 +163,14 @@ struct Http2Callbacks {
         break;
       case NGHTTP2_PING:
         if ((frame->hd.flags & NGHTTP2_FLAG_ACK) == 0) {
-          s.on_ping();
+          if (!s.floods_.allow_ping(s.now(), s.open_streams_)) s.calm_down("too_many_pings");
         } else if (s.draining_ && std::memcmp(frame->ping.opaque_data, kDrainPing.data(), kDrainPing.size()) == 0) {
           s.finish_drain();
         }
         break;
       case NGHTTP2_RST_STREAM: {
-        // A flood resets calls as it opens them. An honest client may end any number of calls that have been running.
         const Http2Call* call = call_of(session, frame->hd.stream_id);
-        const bool running = call != nullptr && (call->has_answered() || s.now() - call->started_at() >= kSettledCall);
+        const bool running = call != nullptr && (call->has_answered() || !FloodLimits::is_early_reset(s.now() - call->started_at()));
         return running || s.count_reset() ? 0 : NGHTTP2_ERR_CALLBACK_FAILURE;
       }
       default: break;
@@ -235,9 +206,9 @@ struct Http2Callbacks {
   static int on_frame_sent(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
     Http2Session& s = self(user);
     switch (frame->hd.type) {
-      case NGHTTP2_DATA: s.sent_since_ping_ = true; break;
+      case NGHTTP2_DATA: s.floods_.on_answer_sent(); break;
       case NGHTTP2_HEADERS:
-        s.sent_since_ping_ = true;
+        s.floods_.on_answer_sent();
         if (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) {
           // The response is complete, so the client does not have to send the rest of its request.
           const Http2Call* call = call_of(session, frame->hd.stream_id);
@@ -297,7 +268,6 @@ struct Http2Callbacks {
   }
 
   static constexpr std::size_t kFrameHeader = 9;
-  static constexpr std::size_t kSettingBytes = 6;
 
   static nghttp2_session_callbacks* make() {
     nghttp2_session_callbacks* callbacks = nullptr;
@@ -320,8 +290,7 @@ Http2Session::Http2Session(SessionHost& host, ThreadState& thread, const GrpcSer
       held_requests_(thread.held_requests(limits), limits.least_held_requests, limits.held_requests_per_connection),
       unread_answers_(thread.unread_answers(limits), 1, limits.unread_answers_per_connection),
       unread_streams_(thread.unread_streams(limits), 1, limits.unread_streams_per_thread), http_(http),
-      resets_(limits.reset_burst, limits.resets_per_second), control_(limits.control_burst, limits.control_per_second),
-      last_read_(host.now()) {
+      floods_(limits), last_read_(host.now()) {
   static nghttp2_session_callbacks* const callbacks = Http2Callbacks::make();
   nghttp2_option* option = nullptr;
   nghttp2_option_new(&option);
@@ -435,27 +404,15 @@ void Http2Session::widen_window(std::int32_t stream, std::size_t bytes) {
 }
 
 bool Http2Session::count_control(double cost) {
-  if (control_.take(now(), cost)) return true;
+  if (floods_.allow_control(now(), cost)) return true;
   calm_down("too_many_control_frames");
   return false;
 }
 
 bool Http2Session::count_reset() {
-  if (resets_.take(now())) return true;
+  if (floods_.allow_reset(now())) return true;
   calm_down("too_many_resets");
   return false;
-}
-
-void Http2Session::on_ping() {
-  const base::Instant at = now();
-  const base::Instant last = std::exchange(last_client_ping_, at);
-  if (std::exchange(sent_since_ping_, false)) {
-    ping_strikes_ = 0;
-    return;
-  }
-  if (last == base::Instant()) return;
-  const base::Duration apart = open_streams_ == 0 && !limits_.keepalive_without_stream ? kPingWithoutStreams : limits_.keepalive_min_time;
-  if (at - last < apart && ++ping_strikes_ > kMaxPingStrikes) calm_down("too_many_pings");
 }
 
 void Http2Session::calm_down(std::string_view why) {

@@ -9,13 +9,13 @@
 #include <etcdpp/net/http1.h>
 #include <etcdpp/net/limits.h>
 
+#include "flood_limits.h"
 #include "loop/held_memory.h"
 #include "http2_call.h"
 #include "http2_request_table.h"
 #include "loop/receive_budget.h"
 #include "loop/session.h"
 #include "loop/thread_state.h"
-#include "basics/token_bucket.h"
 
 struct nghttp2_session;
 
@@ -94,11 +94,9 @@ class Http2Session final : public Session {
   void answer_those_who_wait();
   /// Ends the connection with GOAWAY ENHANCE_YOUR_CALM.
   void calm_down(std::string_view why);
-  /// Counts a frame. It costs one token, or more if nghttp2 must look at every stream for it. Returns false if there
-  /// were too many, and the connection ends.
-  bool count_control(double cost = 1);
+  /// These count a frame or a reset. They return false if there were too many, and the connection ends.
+  bool count_control(double cost);
   bool count_reset();
-  void on_ping();
   void finish_drain();
 
   SessionHost& host_;
@@ -134,14 +132,10 @@ class Http2Session final : public Session {
   bool aborted_ = false;
   base::Instant drain_at_{};
 
-  TokenBucket resets_;
-  TokenBucket control_;
+  FloodLimits floods_;
   base::Instant header_block_since_{};  // the start of an unfinished header block; zero if there is none
 
-  // For gRPC's keep-alive: the pings of the client, and those of the server.
-  base::Instant last_client_ping_{};
-  unsigned ping_strikes_ = 0;
-  bool sent_since_ping_ = false;
+  // For the keep-alive pings of the server.
   base::Instant last_read_{};
   base::Instant our_ping_at_{};         // when the unanswered ping was sent; zero if there is none
 };
