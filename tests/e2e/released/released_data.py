@@ -6,15 +6,17 @@ usage: released_data.py <etcdppctl> <etcdppd>
 make_fixture made each *.tar.xz of this folder. It also holds what that release answered about the data.
 """
 
-import base64
 import json
 import os
+import re
 from pathlib import Path
 
 from member import check, check_equal, read
 from restoring import CTL, MVCCDUMP, at, run_parts, start, succeeds
 
 WALDUMP = os.path.join(os.path.dirname(MVCCDUMP), "waldump")
+ROOT = "root:root"
+PATIENT = ("--dial-timeout", "60s", "--command-timeout", "60s")
 
 
 class Fixture:
@@ -35,6 +37,11 @@ class Fixture:
     def hash(self, moment):
         return json.loads(read(self.file("answers", f"{moment}-hash.json")))[0]["HashKV"]["hash"]
 
+    def about_users(self, moment):
+        """[(question, answer)]. A release without users has none."""
+        path = Path(self.file("answers", f"{moment}-users.txt"))
+        return re.findall(r"^\? (.*)\n([^?]*)", path.read_text(), re.M) if path.exists() else []
+
 
 def dump_tools_read(fixture):
     for path in (fixture.file("m1.etcd"), *fixture.chapters()):
@@ -48,17 +55,32 @@ def dump_tools_read(fixture):
         check(f"so does etcdppctl in {path}", str(fixture.hash(moment)) in told, told)
 
 
+def knows_users(what, ask, answers, password):
+    for question, answer in answers:
+        check_equal(f"{what}: {question}", ask(*question.split(), user=ROOT), answer)
+    check(f"{what} demands a user", "user name is empty" in ask("get", "shop/open", user=None))
+    shop = f"shop:{password}"
+    check_equal(f"{what} knows a password and its rights", ask("get", "shop/open", user=shop), "shop/open\nyes\n")
+    check(f"{what} grants no other rights", "permission denied" in ask("get", "leased", user=shop))
+
+
 def serves(fixture, directory, moment, name="default", flags=(), history=True):
-    what = f"{fixture.name}: {directory}"
+    what, users = f"{fixture.name}: {directory}", fixture.about_users(moment)
     member = start(fixture.file(directory), {"--name": name} | dict(flags)).must_be_ready()
-    got, wanted = json.loads(member.ctl("get", "", "--prefix", "-w", "json")[1]), fixture.keys(moment)
+
+    def ask(*command, user=ROOT if users else None):
+        return member.ctl(*PATIENT, *(("--user", user) if user else ()), *command)[1]
+
+    got, wanted = json.loads(ask("get", "", "--prefix", "-w", "json")), fixture.keys(moment)
     check_equal(f"{what} has all keys, with values, revisions and leases", got.get("kvs"), wanted["kvs"])
-    check_equal(f"{what} has the lease", member.ctl("lease", "list")[1], read(fixture.file("answers", "leases.txt")))
+    check_equal(f"{what} has the leases", ask("lease", "list"), read(fixture.file("answers", "leases.txt")))
     if history:
-        told = json.loads(member.ctl("endpoint", "hashkv", "-w", "json")[1])
+        told = json.loads(ask("endpoint", "hashkv", "-w", "json"))
         check_equal(f"{what} has the whole history", told[0]["HashKV"]["hash"], fixture.hash(moment))
-    header = member.call("/v3/kv/put", {"key": base64.b64encode(b"new").decode()})["header"]
-    check(f"{what} goes on", int(header["revision"]) > wanted["header"]["revision"], header)
+    if users:
+        knows_users(what, ask, users, password=moment)
+    header = json.loads(ask("put", "new", "value", "-w", "json"))["header"]
+    check(f"{what} goes on", header["revision"] > wanted["header"]["revision"], header)
     member.end()
 
 
@@ -69,8 +91,9 @@ def restored(fixture, directory, *arguments):
 
 def open_all():
     paths = sorted(Path(__file__).parent.glob("*.tar.xz"))
-    check("there are fixtures", paths)
-    for fixture in map(Fixture, paths):
+    fixtures = [Fixture(path) for path in paths]
+    check("there is a fixture with users", any(fixture.about_users("at_end") for fixture in fixtures))
+    for fixture in fixtures:
         dump_tools_read(fixture)
         snapshot, archive = fixture.file("snapshot.db"), fixture.file("archive")
         serves(fixture, restored(fixture, "from-snapshot", "snapshot", "restore", snapshot), "at_snapshot")
