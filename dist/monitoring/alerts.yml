@@ -113,6 +113,12 @@ groups:
         annotations:
           summary: "A certificate in {{ $labels.file }} of {{ $labels.instance }} expires within a week, or has expired."
           description: "Replace the file. The member reads it without a restart."
+      - alert: EtcdppAuditLinesDropped
+        expr: increase(etcdpp_audit_dropped_lines_total{job=~".*etcd.*"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has dropped lines of its audit log."
+          description: "The file of --audit-log is slow or cannot be written. Its lines with `dropped` show the gaps."
       - alert: EtcdppSlowDisk
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd.*"}[5m])) > 0.01
         for: 30m

@@ -78,6 +78,7 @@ CASES = {
     "ArchiveHasGap": (0, {"etcdpp_archive_gaps_total": turns(0, 1)}),
     "CertificateExpiresSoon": (1, {EXPIRY: f"{30 * DAY + 7200}x240"}),
     "CertificateExpires": (0, {EXPIRY: turns(31 * DAY, 6 * DAY)}),
+    "AuditLinesDropped": (0, {"etcdpp_audit_dropped_lines_total": turns(0, 1)}),
     "SlowDisk": (
         35,
         {
@@ -223,6 +224,7 @@ class MonitoredMembers(TlsMembers):
     def start(self, name, port, peer_port, flags=()):
         address = f"127.0.0.1:{free_port()}"
         own = {"--listen-metrics-urls": f"http://{address}", "--wal-archive": f"{self.folder}/{name}.archive"}
+        own["--audit-log"] = f"{self.folder}/{name}.audit"
         os.mkdir(own["--wal-archive"])
         super().start(name, port, peer_port, own).metrics_address = address
 

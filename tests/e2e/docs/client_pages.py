@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Runs the commands of docs/operations/locks.md.
+"""Runs the commands of docs/operations/clients.md and locks.md, each on a new member.
 
-usage: locks_page.py <etcdppctl> <etcdppd>
+usage: client_pages.py <etcdppctl> <etcdppd>
 """
 
 import os
@@ -9,12 +9,13 @@ import re
 import subprocess
 import sys
 import tempfile
+from pathlib import Path
 
 from member import ENV, Member, check, end, read, wait_until
 from page import pattern, steps
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
-PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "operations", "locks.md")
+PAGES = Path(__file__).parents[3] / "docs/operations"
 
 
 def play(command, expected, port, output):
@@ -29,9 +30,9 @@ def play(command, expected, port, output):
     check(f"{command}: exit code", process.wait(60) == 0, read(output))
 
 
-def main():
-    commands = steps(read(PAGE))
-    check("the page has commands", len(commands) >= 5, commands)
+def play_page(name, least_commands):
+    commands = steps(read(PAGES / name))
+    check(f"{name} has commands", len(commands) >= least_commands, commands)
     with tempfile.TemporaryDirectory() as folder:
         member = Member(CTL, SERVER, os.path.join(folder, "m1.etcd")).must_be_ready()
         try:
@@ -39,7 +40,8 @@ def main():
                 play(command, expected, member.port, os.path.join(folder, "output"))
         finally:
             member.end(kill=True)
-    end()
 
 
-main()
+play_page("clients.md", 2)
+play_page("locks.md", 5)
+end()
