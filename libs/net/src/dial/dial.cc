@@ -31,10 +31,19 @@ bool is_own_peer(int fd) {
          ::getpeername(fd, reinterpret_cast<sockaddr*>(&there), &there_size) == 0 && here_size == there_size && std::memcmp(&here, &there, here_size) == 0;
 }
 
+/// The port is chosen only when the socket connects, so that connections to different servers can share one.
+bool bind_source(int fd, const SocketAddress& source) {
+  const int on = 1;
+  ::setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on);
+  return ::bind(fd, reinterpret_cast<const sockaddr*>(&source.storage), source.size) == 0;
+}
+
 }  // namespace
 
-Dial& Dial::start(IoThread& io, std::string host, std::uint16_t port, base::Duration timeout, Done done) {
+Dial& Dial::start(IoThread& io, std::string host, std::uint16_t port, base::Duration timeout, Done done, const std::string& source) {
   Dial& dial = *new Dial(io, std::move(host), port, timeout, std::move(done));
+  if (!source.empty())
+    if (const HostAddresses own = HostLookups::numeric(source); !own.addresses.empty()) dial.source_ = own.addresses.front();
   dial.look_up();
   return dial;
 }
@@ -83,6 +92,11 @@ void Dial::connect_next() {
       continue;
     }
     stream_ = plain_stream(fd);
+    if (source_.storage.ss_family == address.storage.ss_family && !bind_source(fd, source_)) {
+      why_ = "bind to the source address: " + std::generic_category().message(errno);
+      stream_.reset();
+      continue;
+    }
     if (::connect(fd, reinterpret_cast<const sockaddr*>(&address.storage), address.size) != 0 && errno != EINPROGRESS) {
       // A server that ends removes its unix socket.
       why_ = connect_error(errno == ENOENT ? ECONNREFUSED : errno);

@@ -21,8 +21,8 @@ class Dial final : public FdHandler, private Timer, private HostLookups::Waiter 
   /// `stream` is null if there is no connection; then `why` tells the reason.
   using Done = std::move_only_function<void(std::unique_ptr<ByteStream> stream, const std::string& why)>;
 
-  /// Calls `done` later, once. A `timeout` of 0 means no limit.
-  static Dial& start(IoThread& io, std::string host, std::uint16_t port, base::Duration timeout, Done done);
+  /// Calls `done` later, once. A `timeout` of 0 means no limit. `source` is as in HttpClient::connect_from().
+  static Dial& start(IoThread& io, std::string host, std::uint16_t port, base::Duration timeout, Done done, const std::string& source = {});
   /// The same for a unix socket, whose path has at most 107 bytes.
   static Dial& start(IoThread& io, const std::string& path, base::Duration timeout, Done done);
   /// Ends it without a call of `done`.
@@ -48,6 +48,7 @@ class Dial final : public FdHandler, private Timer, private HostLookups::Waiter 
   const base::Instant due_;
   const bool limited_;
   std::vector<SocketAddress> addresses_;  // the next one is the last
+  SocketAddress source_;                  // of no family if the system chooses
   std::unique_ptr<ByteStream> stream_;    // while it is being connected
   std::string why_;                       // the last error
 };

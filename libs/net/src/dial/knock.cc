@@ -12,7 +12,8 @@
 
 namespace etcdpp::net {
 
-Knock::Knock(IoThread& thread, std::string_view url, base::Duration limit, Done done) : done_(std::move(done)) {
+Knock::Knock(IoThread& thread, std::string_view url, base::Duration limit, Done done, const std::string& source_address)
+    : done_(std::move(done)) {
   const auto dialed = [this](const std::unique_ptr<ByteStream>& stream, const std::string& why) {
     dial_ = nullptr;
     accepted_ = stream != nullptr;
@@ -23,7 +24,7 @@ Knock::Knock(IoThread& thread, std::string_view url, base::Duration limit, Done 
     if (url.ends_with('/')) url.remove_suffix(1);
     HostPort server;
     if (HostPort::parse(url, server) == nullptr && !server.host.empty())
-      dial_ = &Dial::start(thread, std::string(server.host), server.port, limit, dialed);
+      dial_ = &Dial::start(thread, std::string(server.host), server.port, limit, dialed, source_address);
   } else if (const auto socket = ListenUrl::parse(url)) {
     dial_ = &Dial::start(thread, socket->host, limit, dialed);
   }

@@ -16,6 +16,7 @@ struct HttpClient::State {
   IoThread& io;
   std::shared_ptr<Tls> tls;  // may be null
   ClientPool pool{};
+  std::string source_address{};
 };
 
 namespace {
@@ -107,7 +108,8 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
       if (server_.secure) return shake_hands(std::move(stream));
       use(*new ClientConnection(state_.io, state_.pool, pool_address(), std::move(stream), kIdleTime));
     };
-    dial_ = server_.socket_path.empty() ? &Dial::start(state_.io, server_.host, server_.port, timeouts_.connect, done) : &Dial::start(state_.io, server_.socket_path, timeouts_.connect, done);
+    dial_ = server_.socket_path.empty() ? &Dial::start(state_.io, server_.host, server_.port, timeouts_.connect, done, state_.source_address)
+                                        : &Dial::start(state_.io, server_.socket_path, timeouts_.connect, done);
   }
 
   void shake_hands(std::unique_ptr<ByteStream> socket) {
@@ -191,6 +193,7 @@ HttpClient::HttpClient(IoThread& thread, std::shared_ptr<Tls> tls) : state_(std:
 HttpClient::~HttpClient() = default;
 
 void HttpClient::keep_idle(std::size_t most) { state_->pool.most_idle = most; }
+void HttpClient::connect_from(std::string source_address) { state_->source_address = std::move(source_address); }
 
 std::unique_ptr<HttpClientCall> HttpClient::send(const std::string& url, OutgoingRequest request, HttpClientHandler& handler) {
   return std::make_unique<Call>(*state_, url, std::move(request), handler);

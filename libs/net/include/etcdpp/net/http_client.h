@@ -104,6 +104,9 @@ class HttpClient {
 
   /// Keeps up to this many idle connections for each address, instead of kMostIdle.
   void keep_idle(std::size_t most);
+  /// Makes new connections from this IP address of the machine. If it is empty, and for servers with the other version of IP, the
+  /// system chooses.
+  void connect_from(std::string source_address);
 
   /// `url` is "http://host:port" or "unix://path", or the same with https or unixs. The host may be a name, which is looked
   /// up without blocking the thread. Over unixs://name:1, the certificate must have that name, and over other paths

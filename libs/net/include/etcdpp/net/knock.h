@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <string>
 #include <string_view>
 
 #include <etcdpp/base/clock.h>
@@ -22,7 +23,9 @@ class Knock final : private Timer {
   using Done = std::move_only_function<void(bool refused)>;
 
   /// The scheme of `url` is http, https, unix or unixs. `done` is called once, later, at most after `limit`.
-  Knock(IoThread& thread, std::string_view url, base::Duration limit, Done done);
+  /// `source_address` is as in HttpClient::connect_from().
+  Knock(IoThread& thread, std::string_view url, base::Duration limit, Done done,
+        const std::string& source_address = {});
   ~Knock() override;
 
   /// Whether the connection was accepted. It can be asked from `done` on.
