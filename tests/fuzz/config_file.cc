@@ -14,7 +14,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   std::vector<etcdpp::config::OldSetting> old;
   std::set<std::string> given;
-  const auto read = etcdpp::config::read_config_file(text, config, old, given);
+  std::vector<etcdpp::config::IdleSetting> idle;
+  const auto read = etcdpp::config::read_config_file(text, config, old, given, idle);
   for (const auto& setting : old) etcdpp::config::fault_of(setting);
   if (const auto rotation = etcdpp::config::parse_log_rotation(text); rotation && rotation->max_size_bytes == 0)
     std::abort();

@@ -1,5 +1,6 @@
 #include "config_file.h"
 
+#include <algorithm>
 #include <span>
 
 #include <etcdpp/config/errc.h>
@@ -129,6 +130,21 @@ constexpr Alias kDiscoverySecure[] = {{"cert", "discovery-cert"},
                                       {"insecure-skip-tls-verify", "discovery-insecure-skip-tls-verify"}};
 constexpr Alias kDiscoveryAuth[] = {{"username", "discovery-user"}, {"password", "discovery-password"}};
 
+struct Section {
+  std::string_view place;
+  std::span<const Alias> aliases;
+
+  std::string place_of(const Alias& alias) const { return std::string(place) + "." + std::string(alias.key); }
+};
+
+constexpr Section kSections[] = {{"client-transport-security", kClientTls},
+                                 {"peer-transport-security", kPeerTls},
+                                 {"socket-options", kSocket},
+                                 {"discovery-config", kDiscovery},
+                                 {"discovery-config.client", kDiscoveryClient},
+                                 {"discovery-config.client.secure", kDiscoverySecure},
+                                 {"discovery-config.client.auth", kDiscoveryAuth}};
+
 /// Settings that have no flag. The name is the place in the file.
 constexpr Flag kOnlyInFile[] = {
     {Group::kSecurity, "client-transport-security.allowed-cn", [](Config& c) -> Field { return &c.client_tls.allowed_cn; }, "", ""},
@@ -159,13 +175,8 @@ base::Result<> read_document(const YamlValue& root, Config& config) {
   for (const Flag& flag : flag_table()) {
     if (!only_elsewhere(flag.name)) ETCDPP_TRY(read_at(root, std::string(flag.name), 0, flag, config));
   }
-  const std::pair<std::string, std::span<const Alias>> sections[] = {
-      {"client-transport-security", kClientTls}, {"peer-transport-security", kPeerTls},
-      {"socket-options", kSocket},               {"discovery-config", kDiscovery},
-      {"discovery-config.client", kDiscoveryClient}, {"discovery-config.client.secure", kDiscoverySecure},
-      {"discovery-config.client.auth", kDiscoveryAuth}};
-  for (const auto& [section, aliases] : sections) {
-    for (const Alias& alias : aliases) ETCDPP_TRY(read_at(root, section + "." + std::string(alias.key), 0, *find_flag(alias.flag), config));
+  for (const Section& section : kSections) {
+    for (const Alias& alias : section.aliases) ETCDPP_TRY(read_at(root, section.place_of(alias), 0, *find_flag(alias.flag), config));
   }
   for (const Flag& flag : kOnlyInFile) ETCDPP_TRY(read_at(root, std::string(flag.name), 0, flag, config));
   // etcd refuses this section alone if it is empty. Its settings may have lost their indentation, and with it their effect.
@@ -186,12 +197,40 @@ void read_old_keys(const YamlValue& root, std::vector<OldSetting>& old) {
   }
 }
 
+/// Why the value at `place`, which is in lower case, is not read. The result is empty if it is.
+std::string why_unread(const std::string& place, const YamlValue& value) {
+  if (find_old_flag(place) || std::ranges::count(kOnlyInFile, place, &Flag::name) != 0) return {};
+  if (place == "discovery-fallback") return value.value == "exit" ? "" : "a member whose discovery fails exits";
+  for (const Section& section : kSections) {
+    for (const Alias& alias : section.aliases) {
+      if (section.place_of(alias) == place) return {};
+      if (alias.flag == place) return "in a file, its key is " + section.place_of(alias);
+    }
+  }
+  if (!find_flag(place)) return "there is no such key";
+  return only_elsewhere(place) ? "as in etcd, only a flag or a variable can set it" : "";
+}
+
+/// `section` is the place of `map`, with a dot at its end unless it is the root.
+void find_unread_keys(const YamlValue& map, const std::string& section, std::vector<IdleSetting>& idle) {
+  for (const auto& [key, value] : map.entries) {
+    if (value->kind == Kind::kNull) continue;
+    std::string place = section + key;
+    std::ranges::transform(place, place.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
+    if (key.contains('.')) idle.push_back({section + key, "a key within a section is written below it, and indented"});
+    else if (std::ranges::count(kSections, place, &Section::place) != 0) find_unread_keys(*value, place + ".", idle);
+    else if (std::string why = why_unread(place, *value); !why.empty()) idle.push_back({section + key, std::move(why)});
+  }
+}
+
 }  // namespace
 
-base::Result<> read_config_file(std::string_view text, Config& config, std::vector<OldSetting>& old, std::set<std::string>& given) {
+base::Result<> read_config_file(std::string_view text, Config& config, std::vector<OldSetting>& old, std::set<std::string>& given,
+                                std::vector<IdleSetting>& idle) {
   ETCDPP_ASSIGN(const YamlValue::Pointer root, parse_yaml(text));
   ETCDPP_TRY(read_document(*root, config));
   read_old_keys(*root, old);
+  find_unread_keys(*root, "", idle);
   for (const Flag& flag : flag_table()) {
     const auto nodes = root->find(flag.name);
     if (!only_elsewhere(flag.name) && !nodes.empty() && nodes.back()->kind != Kind::kNull) given.emplace(flag.name);

@@ -1,15 +1,17 @@
 #include <etcdpp/config/flags.h>
 
 #include <algorithm>
+#include <iterator>
 #include <set>
+#include <utility>
 
 #include <etcdpp/config/errc.h>
 #include <etcdpp/config/secrets.h>
-#include <etcdpp/config/supported.h>
 
 #include "config_file.h"
 #include "flag_table.h"
 #include "go_syntax.h"
+#include "idle_settings.h"
 #include "old_flags.h"
 
 namespace etcdpp::config {
@@ -116,6 +118,7 @@ class Parser {
       const auto on = parse_go_bool(value.value_or("true"));
       if (name == "version" && !on) return bad_boolean(*value, name);
       if (name == "version") show_version_ = *on;
+      else idle_.push_back({"--" + name, "etcd has ignored it since version 2"});
       return true;
     }
     const Flag* flag = find_flag(name);
@@ -246,13 +249,13 @@ class Parser {
 
   bool read_file() {
     const std::string path = result_.config.config_file;
-    result_.config = Config{};
+    const Config from_flags = std::exchange(result_.config, {});
+    const std::set<std::string> flags = std::exchange(given_, {});
     result_.config.config_file = path;
     old_.clear();
-    given_.clear();
     auto text = file_text(path);
     if (!text) return refused(text.error().context);
-    if (auto read = read_config_file(*text, result_.config, old_, given_); !read) {
+    if (auto read = read_config_file(*text, result_.config, old_, given_, idle_); !read) {
       if (has_prefix(read.error().context, "unexpected error setting up")) {
         result_.exit_code = 1;
         result_.err = read.error().context + "\n";
@@ -264,7 +267,28 @@ class Parser {
         "loaded server configuration, other configuration command line flags and environment variables will be ignored "
         "if provided",
         {{"path", path}});
+    note_hidden_by_file(flags, from_flags);
     return true;
+  }
+
+  /// The file hides all flags and variables. That matters unless it has the same value.
+  void note_hidden_by_file(const std::set<std::string>& flags, const Config& from_flags) {
+    const std::string reason = "only the configuration file counts";
+    const auto is_in_file = [this](const Flag& flag, const Config& other) { return flag_text(flag, other) == flag_text(flag, result_.config); };
+    for (const std::string& name : flags) {
+      const Flag* flag = find_flag(name);
+      if (name != "config-file" && !(flag && is_in_file(*flag, from_flags))) idle_.push_back({"--" + name, reason});
+    }
+    for (const std::string& entry : environment_) {
+      const std::string variable = entry.substr(0, entry.find('='));
+      const std::string value = entry.substr(std::min(entry.size(), variable.size() + 1));
+      const auto is_named = [&variable](const auto& flag) { return environment_name(flag.name) == variable; };
+      const auto table = flag_table();
+      const auto flag = std::ranges::find_if(table, is_named);
+      Config other;
+      const bool hidden = flag == table.end() ? std::ranges::any_of(old_flags(), is_named) : set_flag(*flag, other, value) || !is_in_file(*flag, other);
+      if (hidden && !value.empty()) idle_.push_back({variable, reason});
+    }
   }
 
   base::Result<std::string> file_text(const std::string& path) {
@@ -307,9 +331,9 @@ class Parser {
           {{"name", config.name}});
     }
     running_line();
-    if (auto names = settings_without_effect(config); !names.empty()) {
-      log(LogLevel::kWarn, "these settings have no effect: they belong to features that are off",
-          {{"flags", std::move(names)}});
+    std::ranges::move(idle_settings(config, given_), std::back_inserter(idle_));
+    for (const IdleSetting& idle : idle_) {
+      log(LogLevel::kWarn, "a setting has no effect", {{"setting", idle.name}, {"reason", idle.reason}});
     }
     if (config.data_dir.empty()) {
       log(LogLevel::kWarn, "'data-dir' was empty; using default", {{"data-dir", config.effective_data_dir()}});
@@ -329,6 +353,7 @@ class Parser {
   CommandLine result_;
   std::set<std::string> given_;
   std::vector<OldSetting> old_;
+  std::vector<IdleSetting> idle_;
   Given validation_;
   bool show_version_ = false;
 };

@@ -10,7 +10,6 @@
 #include <doctest/doctest.h>
 
 #include <etcdpp/config/errc.h>
-#include <etcdpp/config/supported.h>
 
 #include "flag_table.h"
 
@@ -267,29 +266,6 @@ TEST_CASE("flags: those of long ago are taken and have no effect") {
   CHECK(refusal(parse({"--cluster-active-size", "3"})) == "\"3\" is not a valid flag");
 }
 
-TEST_CASE("flags: what is not needed is named in a warning, and the rest does something") {
-  // A value other than the default for each type; flags where that is refused by validation are set by hand below.
-  std::set<std::string_view> named;
-  for (const Flag& flag : flag_table()) {
-    Config config;
-    const std::string now = flag_text(flag, config);
-    const char* other = now == "true" ? "false" : now == "false" ? "true" : "7";
-    const Field field = flag.field(config);
-    if (std::holds_alternative<base::Duration*>(field)) other = "77s";
-    if (std::holds_alternative<std::vector<Url>*>(field) || flag.name == "cors") other = "http://127.0.0.1:77";
-    if (!flag.choices.empty() || flag.name == "feature-gates") continue;
-    REQUIRE_MESSAGE(!set_flag(flag, config, other), flag.name);
-    REQUIRE(flag_text(flag, config) != now);
-    if (!settings_without_effect(config).empty()) {
-      CHECK(settings_without_effect(config) == std::vector<std::string>{"--" + std::string(flag.name)});
-      named.insert(flag.name);
-    }
-    CHECK(check_supported(config));
-  }
-  CHECK(named == std::set<std::string_view>{"enable-pprof"});
-  CHECK(settings_without_effect(Config{}).empty());
-}
-
 TEST_CASE("flags: feature gates add up, and all that etcd knows are taken") {
   const CommandLine line = parse({"--feature-gates=InitialCorruptCheck=true", "--feature-gates", "CompactHashCheck=true,,LeaseCheckpoint=true",
                                   "--feature-gates=LeaseCheckpoint=false,SetMemberLocalAddr=true"});
@@ -364,7 +340,7 @@ TEST_CASE("file: YAML and JSON, with integers for durations, flags and environme
   line = parse_file("discovery-fallback: proxy\nproxy: 'off'\ncors:\ninitial-cluster:\nenable-pprof: true\ntls-max-version: TLS1.3\n"
                     "cipher-suites: [TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256]\npeer-transport-security:\n  auto-tls: true\n  cert-file:\n");
   CHECK(line.run);
-  CHECK(has_line(line, base::LogLevel::kWarn, "these settings have no effect: they belong to features that are off"));
+  CHECK(has_line(line, base::LogLevel::kWarn, "a setting has no effect"));
 
   const std::vector<std::pair<std::string, std::string>> bad{
       {"snapshot-count: abc", "snapshot-count must be a whole number, not the text \"abc\""},

@@ -3,6 +3,7 @@
 #include <etcdpp/base/processors.h>
 #include <etcdpp/config/config.h>
 #include <etcdpp/config/secrets.h>
+#include <etcdpp/config/source_address.h>
 
 namespace etcdpp::config {
 
@@ -34,7 +35,7 @@ void log_settings(const Config& c, bool initialized, base::Logger& logger) {
                {"advertise-client-urls", url_texts(c.advertise_client_urls)},
                {"listen-client-urls", url_texts(c.listen_client_urls)},
                {"listen-metrics-urls", url_texts(c.listen_metrics_urls)},
-               {"local-address", ""},
+               {"local-address", peer_source_address(c)},
                {"cors", c.cors},
                {"host-whitelist", c.host_whitelist},
                {"initial-cluster", c.effective_initial_cluster()},

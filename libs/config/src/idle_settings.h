@@ -1,0 +1,21 @@
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include <etcdpp/config/config.h>
+
+namespace etcdpp::config {
+
+/// A setting that is accepted, but does not do what its value asks for. The member starts with a warning.
+struct IdleSetting {
+  std::string name;  ///< a flag with its dashes, a variable, or a key of the configuration file
+  std::string reason;
+};
+
+/// The flags and feature gates of `config` that have no effect. `given` are the names of the flags that the operator
+/// has set, which matters where the default value itself has no effect.
+std::vector<IdleSetting> idle_settings(const Config& config, const std::set<std::string>& given);
+
+}  // namespace etcdpp::config
