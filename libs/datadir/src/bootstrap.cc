@@ -101,6 +101,12 @@ base::Error without_log(const BootstrapOptions& o, const std::string& what, cons
 base::Result<Bootstrapped> begin_new(const BootstrapOptions& o, Bootstrapped boot) {
   ETCDPP_TRY(remove_empty_etcd_database(takeover_options(o)));
   if (const std::string theirs = o.config.snap_dir() + "/db"; o.env.exists(theirs)) return without_log(o, theirs + " is a database of etcd", theirs);
+  // A takeover has kept etcd's database.
+  for (const std::string& name : o.env.list(o.config.snap_dir()).value_or(std::vector<std::string>())) {
+    const std::string kept = o.config.snap_dir() + "/" + name;
+    if (name.starts_with("db.etcd-") && !o.joining && !o.env.exists(backend::database_path(o.config.effective_data_dir())))
+      return without_log(o, kept + " is a database of etcd from the time of a takeover", kept);
+  }
   const auto lost_log = [&o](const std::string& database) { return without_log(o, o.config.effective_data_dir() + " has " + database, o.config.effective_data_dir()); };
   auto opened = AppliedState::open(state_options(o, boot.cluster_id, boot.member_id));
   // The flags alone tell the ids here, and they may have changed since the log was lost.

@@ -1,7 +1,6 @@
 #include "takeover.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <optional>
 
 #include <fmt/format.h>
@@ -13,7 +12,9 @@
 #include <etcdpp/base/human_bytes.h>
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/bolt/errc.h>
+#include <etcdpp/bolt/reader.h>
 #include <etcdpp/config/duration.h>
+#include <etcdpp/datadir/old_etcd.h>
 #include <etcdpp/exchange/advice.h>
 #include <etcdpp/exchange/errc.h>
 #include <etcdpp/exchange/import.h>
@@ -54,35 +55,47 @@ base::Result<std::unique_ptr<base::File>> lock_log(const TakeoverOptions& o, con
   return file;
 }
 
-/// "3.6.1" becomes 306. The result is empty if the text is not a version.
-std::optional<unsigned> minor_of(const std::string& version) {
-  unsigned major = 0, minor = 0, patch = 0;
-  char rest = 0;
-  if (std::sscanf(version.c_str(), "%u.%u.%u%c", &major, &minor, &patch, &rest) != 3 || minor > 99) return std::nullopt;
-  return major * 100 + minor;
+/// The members in etcd's database, as far as they can be read.
+std::vector<MemberRecord> stored_members(base::Env& env, const std::string& database) {
+  std::vector<MemberRecord> members;
+  const auto add = [&members](base::BytesView, base::BytesView json) -> base::Result<> {
+    if (auto parsed = parse_member_json(json)) members.push_back(std::move(parsed->member));
+    return {};
+  };
+  if (const auto reader = bolt::Reader::open(env, database)) static_cast<void>((*reader)->scan("members", "", add));
+  return members;
 }
 
-base::Result<> check_version(const std::string& database, const exchange::EtcdFacts& facts) {
-  constexpr unsigned kOldest = 305, kNewest = 307;
-  if (facts.storage_version) {
-    const auto minor = minor_of(*facts.storage_version);
-    if (minor && *minor >= kOldest && *minor <= kNewest) return {};
-    return refused(database, fmt::format("storage version {} is not supported; start etcd of 3.5 to 3.7 on it, wait until its cluster version is "
-                                         "one of these, and stop it", base::printable(*facts.storage_version)));
-  }
+base::Result<> check_version(const TakeoverOptions& o, const std::string& database, const exchange::EtcdFacts& facts, std::uint64_t self) {
+  const std::optional<Version> storage = facts.storage_version ? Version::parse(*facts.storage_version) : std::nullopt;
+  if (facts.storage_version && (!storage || *storage > own_version()))
+    return refused(database, fmt::format("storage version {} is not supported; with the etcd that wrote it, downgrade the cluster to 3.7 (`etcdctl downgrade`)",
+                                         base::printable(*facts.storage_version)));
+  const auto too_old = [&](std::string_view why) {
+    const MovingMember member{.id = self, .data_dir = o.config.effective_data_dir(), .wal_dir = o.config.wal_dir};
+    return refused(database, fmt::format("{}. {}", why, way_from_old_etcd(stored_members(o.env, database), member)));
+  };
+  const std::optional<Version> cluster = Version::parse(facts.cluster_version);
   // etcd 3.5 writes no version, but the term of each commit. Older versions write neither.
-  if (facts.term != 0) return {};
-  return refused(database, "it was written by etcd 3.4 or older, or never had a leader; start etcd 3.5 or newer on it once, write a key, and stop it");
+  const bool unmarked = !storage && facts.term == 0;
+  if (unmarked && cluster && *cluster < kEtcd35) return too_old("it was written by etcd 3.4 or older");
+  if (unmarked)
+    return refused(database, "it has no term, like one of etcd 3.4 or older, or one that never had a leader; start the newest patch release of the etcd that wrote it, "
+                             "write a key, and stop it");
+  // A restored database has term 1, and the version of the cluster from which it was saved.
+  if (is_version_of_old_cluster(cluster) && facts.term > 1 && facts.members.size() > 1)
+    return too_old(fmt::format("the cluster has version {}, so other members may still be etcd 3.4 or older, and would crash beside this one", cluster->text()));
+  return {};
 }
 
-base::Result<> check_facts(const std::string& database, const exchange::EtcdFacts& facts, const wal::Metadata& metadata) {
+base::Result<> check_facts(const TakeoverOptions& o, const std::string& database, const exchange::EtcdFacts& facts, const wal::Metadata& metadata) {
   if (std::ranges::find(facts.members, base::hex(metadata.node_id)) == facts.members.end())
     return refused(database, fmt::format("member {:x}, to which the log belongs, is not among the members of the cluster ({}). Either it was removed, or the database belongs to "
                                          "another cluster; use the database and the log of one member", metadata.node_id,
                                          facts.members.empty() ? "none" : base::printable(fmt::format("{}", fmt::join(facts.members, ", ")))));
   if (facts.downgrading)
     return refused(database, "the cluster is being downgraded; start etcd on it, `etcdctl downgrade cancel`, and stop it");
-  return check_version(database, facts);
+  return check_version(o, database, facts, metadata.node_id);
 }
 
 /// Describes the request of an entry if this server cannot apply it. Otherwise, the result is empty.
@@ -258,7 +271,7 @@ base::Result<Takeover> examine_takeover(const TakeoverOptions& o, const wal::Met
     // The database of etcdpp has never applied an entry. It comes from a start that was refused.
     plan.useless = ours;
   }
-  ETCDPP_TRY(check_facts(from, facts, metadata));
+  ETCDPP_TRY(check_facts(o, from, facts, metadata));
   ETCDPP_TRY(check_log(o, from, facts));
   return plan;
 }

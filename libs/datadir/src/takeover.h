@@ -51,7 +51,7 @@ base::Error explain_bad_database(const std::string& database, const base::Error&
 /// file is left, which the next start does. See docs/operations/takeover.md.
 ///
 /// The following cases are refused with a single line that says what to do, and nothing is changed: etcd is running; the database
-/// is damaged, or belongs to another member; a downgrade is in progress; the storage version is not
+/// is damaged, or belongs to another member; a downgrade is in progress; the member or its cluster is not of etcd
 /// 3.5 to 3.7; the log does not match the database, or has newer entries that this server cannot apply; there is a different
 /// database of etcdpp.
 base::Result<> take_over_etcd(const TakeoverOptions& options, const wal::Metadata& metadata, const backend::Options& database);
