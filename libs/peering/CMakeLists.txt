@@ -2,7 +2,7 @@ etcdpp_add_library(peering
   SOURCES
     src/corruption_checks.cc src/initial_check.cc src/lease_batches.cc src/member_changes.cc src/peer_client.cc
     src/peer_endpoints.cc src/peer_metrics.cc src/peer_network.cc src/snapshot_transfers.cc src/state_comparison.cc
-    src/state_watch.cc src/version_endpoint.cc
+    src/origin_guard.cc src/state_watch.cc src/version_endpoint.cc
     src/join/discovery_dns.cc src/join/discovery_registry.cc src/join/joining.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::mvcc etcdpp::lease etcdpp::net etcdpp::transport
     etcdpp::metrics etcdpp::state etcdpp::datadir etcdpp::member etcdpp::member_tls etcdpp::messages
@@ -10,5 +10,5 @@ etcdpp_add_library(peering
 
 etcdpp_add_test(peering_test
   SOURCES
-    src/corruption_checks_test.cc src/state_comparison_test.cc src/state_watch_test.cc
+    src/corruption_checks_test.cc src/origin_guard_test.cc src/state_comparison_test.cc src/state_watch_test.cc
   DEPS etcdpp::peering)

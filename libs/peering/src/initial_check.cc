@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <etcdpp/config/source_address.h>
 #include <etcdpp/mvcc/hash_kv.h>
 #include <etcdpp/peering/corruption_checks.h>
 #include <etcdpp/state/divergence.h>
@@ -16,7 +17,7 @@ base::Result<> compare_with_others(Member& member, std::shared_ptr<net::Tls> tls
   const auto facts = member.facts();
   base::Logger& log = member.basics().logger;
   ETCDPP_ASSIGN(const mvcc::KeyValueHash own, mvcc::HashKv(member.views(), 0).run());
-  Questions questions(member.clock(), std::move(tls));
+  Questions questions(member.clock(), std::move(tls), config::peer_source_address(member.config()));
   for (const auto& [id, record] : facts->membership.members()) {
     if (id == member.state().member_id) continue;
     const auto answer = questions.ask(record.peer_urls, hash_question(own.revision), member.config().request_timeout());

@@ -99,10 +99,11 @@ class PeerClient::Question final : private net::HttpClientHandler, private net::
   std::unique_ptr<net::HttpClientCall> call_;  // null while the request waits in line
 };
 
-PeerClient::PeerClient(net::IoThread& thread, std::shared_ptr<net::Tls> tls)
+PeerClient::PeerClient(net::IoThread& thread, std::shared_ptr<net::Tls> tls, std::string source_address)
     : thread_(thread), most_connections_(affordable_connections()), client_(std::in_place, thread, std::move(tls)) {
   // A new connection would cost each request further round trips.
   client_->keep_idle(most_connections_);
+  client_->connect_from(std::move(source_address));
 }
 PeerClient::~PeerClient() = default;
 

@@ -4,8 +4,7 @@
 #include <future>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
+#include <etcdpp/config/source_address.h>
 #include <etcdpp/lease/errc.h>
 #include <etcdpp/member/member.h>
 #include <etcdpp/member_tls/ports.h>
@@ -13,6 +12,8 @@
 #include <etcdpp/transport/errc.h>
 
 #include <leasepb/lease.pb.h>
+
+#include "peer_versions.h"
 
 namespace etcdpp::server {
 
@@ -34,20 +35,22 @@ net::OutgoingRequest post(std::string target, const google::protobuf::MessageLit
   return request;
 }
 
+/// An etcd before 3.5 takes no part in the cluster, so its version does not count.
 std::optional<Version> version_in(const PeerAnswer& answer) {
-  if (answer.status != 200) return std::nullopt;
-  const auto document = nlohmann::json::parse(answer.body, nullptr, false);
-  if (!document.is_object()) return std::nullopt;
-  const auto version = document.find("etcdserver");
-  return version != document.end() && version->is_string() ? Version::parse(version->get_ref<const std::string&>()) : std::nullopt;
+  const std::optional<Version> version = read_versions(answer).server;
+  return version >= kEtcd35 ? version : std::nullopt;
 }
 
 /// The database that the leader sends.
 class Arriving final : public transport::IncomingSnapshot {
  public:
-  Arriving(Member& member, std::shared_ptr<ReceivedSnapshot> received, raft::Message message)
-      : member_(member), received_(std::move(received)), message_(std::move(message)) {}
-  base::Result<> write(base::BytesView bytes) override { return received_->write(bytes); }
+  Arriving(Member& member, std::shared_ptr<ReceivedSnapshot> received, raft::Message message, std::atomic<std::uint64_t>& most_bytes)
+      : member_(member), received_(std::move(received)), message_(std::move(message)), most_bytes_(most_bytes) {}
+  base::Result<> write(base::BytesView bytes) override {
+    bytes_ += bytes.size();
+    if (bytes_ > most_bytes_) most_bytes_ = bytes_;
+    return received_->write(bytes);
+  }
   void finish(std::move_only_function<void(base::Result<>)> done) override {
     member_.snapshot_installer().end(std::move(received_), std::move(message_), std::move(done));
   }
@@ -56,12 +59,14 @@ class Arriving final : public transport::IncomingSnapshot {
   Member& member_;
   std::shared_ptr<ReceivedSnapshot> received_;
   raft::Message message_;
+  std::uint64_t bytes_ = 0;
+  std::atomic<std::uint64_t>& most_bytes_;
 };
 
 }  // namespace
 
 PeerNetwork::PeerNetwork(const config::Config& config, std::shared_ptr<net::Tls> tls, net::IoThreads& io, const base::Clock& clock, base::Logger& logger)
-    : config_(config), clock_(clock), logger_(logger), tls_(std::move(tls)), io_(io), client_(io_[0], tls_) {}
+    : config_(config), clock_(clock), logger_(logger), tls_(std::move(tls)), io_(io), client_(io_[0], tls_, config::peer_source_address(config)) {}
 
 base::Result<> PeerNetwork::bind() {
   logger_.info("configuring peer listeners", {{"listen-peer-urls", config::url_texts(config_.listen_peer_urls)}});
@@ -85,8 +90,10 @@ void PeerNetwork::start(Member& member, const KeyHasher& hasher, Events events) 
                                                    .election_timeout = config_.election_timeout,
                                                    .logger = &logger_,
                                                    .tls = tls_,
-                                                   .read_timeout = std::max(transport::Transport::Options{}.read_timeout, config_.raft_read_timeout)},
+                                                   .read_timeout = std::max(transport::Transport::Options{}.read_timeout, config_.raft_read_timeout),
+                                                   .source_address = config::peer_source_address(config_)},
                      io_[0], static_cast<transport::LocalMember&>(*this));
+  guard_origin();
   transfers_.emplace(member.basics(), member.storage(), *transport_);
   alarm_.emplace(io_[0]);
   state_watch_.emplace(member, *this, io_[0], events_.on_diverged);
@@ -102,6 +109,18 @@ void PeerNetwork::start(Member& member, const KeyHasher& hasher, Events events) 
     listener->start();
     logger_.info("serving peer traffic", {{"address", listener->address()}});
   }
+}
+
+void PeerNetwork::guard_origin() {
+  // The first entries have term 1, and the first leader a later one.
+  const auto [term, index] = member_->raft_loop().raft().last_entry();
+  const bool empty = term == 1 && member_->views().revision() <= 1 && member_->facts()->membership.cluster_version().empty();
+  origin_guard_.emplace(empty ? index : 0, OriginGuard::Ports{
+      .cluster_id = member_->state().cluster_id,
+      .applied = member_->state().applied,
+      .logger = logger_,
+      .ask = [this](raft::NodeId id, net::OutgoingRequest request, Done<PeerAnswer> done) { ask(id, std::move(request), config_.request_timeout(), std::move(done)); },
+      .send = [this](raft::Message message) { transport_->send({std::move(message)}); }});
 }
 
 void PeerNetwork::stop() {
@@ -186,6 +205,7 @@ void PeerNetwork::ask_others(const net::OutgoingRequest& request, base::Duration
 
 void PeerNetwork::send(std::vector<raft::Message> messages) {
   if (!transport_) return;
+  origin_guard_->hold_back_campaign(messages);
   const auto ordinary = std::ranges::stable_partition(messages, [](const raft::Message& message) { return message.type != raft::MessageType::kSnap; });
   for (raft::Message& message : ordinary) send_snapshot(std::move(message));
   messages.erase(ordinary.begin(), messages.end());
@@ -238,7 +258,7 @@ void PeerNetwork::versions(std::vector<raft::NodeId> members, Done<MemberVersion
 
 base::Result<> PeerNetwork::receive(raft::Message message) {
   if (message.term > member_->state().term + kLargestTermJump) return base::Error(transport::Errc::kMalformed);
-  if (!member_->receive(std::move(message))) return base::Error(transport::Errc::kOverloaded);
+  if (!member_->receive(origin_guard_->admit(std::move(message)))) return base::Error(transport::Errc::kOverloaded);
   return {};
 }
 
@@ -252,8 +272,9 @@ void PeerNetwork::removed_from_cluster() {
 void PeerNetwork::snapshot_sent(raft::NodeId to, raft::Index index, bool taken) { member_->snapshot_sent(to, taken, index); }
 
 base::Result<std::unique_ptr<transport::IncomingSnapshot>> PeerNetwork::begin_snapshot(raft::Message message, transport::DatabaseForm form) {
+  ETCDPP_TRY(origin_guard_->admit_snapshot(message.from, message.snapshot->metadata.index));
   ETCDPP_ASSIGN(auto received, member_->snapshot_installer().begin(member_->state().cluster_id, message.snapshot->metadata, form));
-  return std::make_unique<Arriving>(*member_, std::move(received), std::move(message));
+  return std::make_unique<Arriving>(*member_, std::move(received), std::move(message), most_received_bytes_);
 }
 
 }  // namespace etcdpp::server

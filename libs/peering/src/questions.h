@@ -16,7 +16,10 @@ namespace etcdpp::server {
 /// Threads: one owner.
 class Questions {
  public:
-  Questions(const base::Clock& clock, std::shared_ptr<net::Tls> tls) : threads_(1, clock, "start"), client_(threads_[0], std::move(tls)) { threads_.start(); }
+  Questions(const base::Clock& clock, std::shared_ptr<net::Tls> tls, std::string source_address = {})
+      : threads_(1, clock, "start"), client_(threads_[0], std::move(tls), std::move(source_address)) {
+    threads_.start();
+  }
   Questions(const Questions&) = delete;
   Questions& operator=(const Questions&) = delete;
   ~Questions() {

@@ -22,6 +22,7 @@ class Context {
   Context(Transport::Options given, net::IoThread& io, LocalMember& local)
       : options(std::move(given)), introduction(introduce(options)), thread(io), member(local), logger(*options.logger) {
     client.emplace(io, options.tls);
+    client->connect_from(options.source_address);
   }
 
   const Transport::Options options;

@@ -6,7 +6,8 @@ namespace etcdpp::transport {
 
 std::size_t EndOfProcess::knock(base::Duration limit) {
   for (const std::string& url : link_.urls.all())
-    knocks_.emplace_back(link_.context.thread, url, limit, [this](bool refused) { evidence_.knocked(refused); });
+    knocks_.emplace_back(link_.context.thread, url, limit, [this](bool refused) { evidence_.knocked(refused); },
+                         link_.context.options.source_address);
   return link_.urls.all().size();
 }
 

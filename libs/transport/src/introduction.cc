@@ -6,9 +6,10 @@
 namespace etcdpp::transport {
 namespace {
 
-/// The oldest version that a member of this version can form a cluster with.
-constexpr MinorVersion kOldestPeer{3, 0};
-constexpr std::string_view kOldestPeerText = "3.0.0";
+/// The oldest version that a member of this version can form a cluster with. Older ones would end with a panic at its
+/// entries. They refuse all its requests when they read this version in the header.
+constexpr MinorVersion kOldestPeer{3, 5};
+constexpr std::string_view kOldestPeerText = "3.5.0";
 /// etcd before 2.1 sent no versions.
 constexpr MinorVersion kUnnamedVersion{2, 0};
 /// The header of etcdpp that names the type of databases which a member takes besides bbolt files. etcd ignores it.
@@ -87,6 +88,11 @@ std::optional<std::string_view> find_refusal(const net::HttpRequest& request, co
   if (!server || !oldest_for_it || *server < kOldestPeer || (ours && *oldest_for_it > *ours)) return kIncompatibleVersion;
   if (request.header("X-Etcd-Cluster-ID") != base::hex(options.cluster_id)) return kClusterIdMismatch;
   return std::nullopt;
+}
+
+bool is_from_old_etcd(const net::HttpRequest& request) {
+  const auto server = MinorVersion::parse(request.header("X-Server-Version"));
+  return server && *server < kOldestPeer;
 }
 
 bool is_of_cluster(const net::HttpHeaders& answer, const Transport::Options& options) {

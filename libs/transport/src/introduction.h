@@ -33,6 +33,8 @@ net::HttpHeaders introduce(const Transport::Options& options);
 net::HttpHeaders identify(const Transport::Options& options);
 /// Why a member with these headers may not take part, or nothing if it may.
 std::optional<std::string_view> find_refusal(const net::HttpRequest& request, const Transport::Options& options);
+/// Whether the request names a version of etcd before 3.5.
+bool is_from_old_etcd(const net::HttpRequest& request);
 /// Whether an answer comes from a member of this cluster, and not from a proxy or the next owner of the address.
 bool is_of_cluster(const net::HttpHeaders& answer, const Transport::Options& options);
 /// The header that says whether an answer comes from a member that has our streams. Before etcd 2.1, there was none.

@@ -17,9 +17,10 @@ std::string refusal_of(net::HttpHeaders headers) {
 
 }  // namespace
 
-TEST_CASE("transport: members refuse each other for the same reasons as etcd's") {
+TEST_CASE("transport: members refuse each other for the same reasons as etcd's, and refuse etcd 3.4") {
   CHECK(refusal_of(introduce(kSelf)) == "none");
-  CHECK(refusal_of({{"x-server-version", "3.0.0"}, {"x-min-cluster-version", "2.3.0"}, {"x-etcd-cluster-id", "abc"}}) == "none");
+  CHECK(refusal_of({{"x-server-version", "3.5.0"}, {"x-min-cluster-version", "2.3.0"}, {"x-etcd-cluster-id", "abc"}}) == "none");
+  CHECK(refusal_of({{"X-Server-Version", "3.4.23"}, {"X-Min-Cluster-Version", "3.0.0"}, {"X-Etcd-Cluster-ID", "abc"}}) == kIncompatibleVersion);
   CHECK(refusal_of({{"X-Server-Version", "9.9.9"}, {"X-Min-Cluster-Version", "3.7.9"}, {"X-Etcd-Cluster-ID", "abc"}}) == "none");
   CHECK(refusal_of({{"X-Server-Version", "3.8.0"}, {"X-Min-Cluster-Version", "3.8.0"}, {"X-Etcd-Cluster-ID", "abc"}}) == kIncompatibleVersion);
   CHECK(refusal_of({{"X-Server-Version", "2.3.8"}, {"X-Min-Cluster-Version", "2.3.0"}, {"X-Etcd-Cluster-ID", "abc"}}) == kIncompatibleVersion);

@@ -12,6 +12,8 @@
 namespace etcdpp::transport {
 namespace {
 
+constexpr base::Duration kBetweenWordsOfOldEtcd = std::chrono::seconds(10);
+
 void answer(net::HttpExchange& exchange, unsigned status, std::string_view text, const net::HttpHeaders& identity) {
   net::HttpResponse response = net::HttpResponse::text(status, std::string(text) + "\n");
   response.headers.insert(response.headers.end(), identity.begin(), identity.end());
@@ -47,11 +49,22 @@ bool PeerServer::refuse(net::HttpExchange& exchange, std::string_view method, co
   }
   const std::optional<std::string_view> refusal = find_refusal(request, context_.options);
   if (!refusal) return false;
-  context_.logger.warn("refused a request of another member",
-                       {{"local-member-id", base::hex(context_.options.id)}, {"remote-peer-id", base::printable(request.header("X-Server-From"))}, {"error", *refusal}});
+  log_refusal(request, *refusal);
   count_stranger(context_);
   answer(exchange, 412, *refusal, identity);
   return true;
+}
+
+void PeerServer::log_refusal(const net::HttpRequest& request, std::string_view refusal) {
+  const std::string from = base::printable(request.header("X-Server-From"));
+  if (!is_from_old_etcd(request))
+    return context_.logger.warn("refused a request of another member", {{"local-member-id", base::hex(context_.options.id)}, {"remote-peer-id", from}, {"error", refusal}});
+  const base::Instant now = context_.thread.now();
+  if (now < next_word_of_old_etcd_) return;
+  next_word_of_old_etcd_ = now + kBetweenWordsOfOldEtcd;
+  context_.logger.error("another member is etcd 3.4 or older, and would crash beside this one, so the two exchange nothing; run etcdppd or a newer etcd there. "
+                        "If its cluster has data, move them with `etcdppctl snapshot save` and `etcdppctl snapshot restore`",
+                        {{"remote-peer-id", from}, {"remote-peer-version", base::printable(request.header("X-Server-Version"))}});
 }
 
 void PeerServer::note_sender(const net::HttpRequest& request) {

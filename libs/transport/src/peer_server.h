@@ -21,6 +21,7 @@ class PeerServer {
  private:
   /// Answers a request with a wrong method, from another cluster or of another version. Returns whether it did.
   bool refuse(net::HttpExchange& exchange, std::string_view method, const net::HttpHeaders& identity);
+  void log_refusal(const net::HttpRequest& request, std::string_view refusal);
   /// A member that knows us, and that we do not know, says how to reach it.
   void note_sender(const net::HttpRequest& request);
 
@@ -32,6 +33,7 @@ class PeerServer {
   Context& context_;
   Directory& directory_;
   SnapshotReceiver& snapshots_;
+  base::Instant next_word_of_old_etcd_ = base::Instant::min();
 };
 
 }  // namespace etcdpp::transport

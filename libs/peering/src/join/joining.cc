@@ -9,11 +9,15 @@
 
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/config/identity.h>
+#include <etcdpp/config/source_address.h>
+#include <etcdpp/datadir/old_etcd.h>
+#include <etcdpp/peering/origin_guard.h>
 #include <etcdpp/state/cluster_version.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/membership_rules.h>
 
 #include "late_names.h"
+#include "peer_versions.h"
 #include "questions.h"
 
 namespace etcdpp::server {
@@ -29,6 +33,7 @@ constexpr Version kOldestCluster{3, 0};
 struct RunningCluster {
   std::uint64_t id = 0;
   std::vector<MemberRecord> members;
+  std::string told_by{};  ///< a peer URL
 };
 
 /// Empty if this is no list of members.
@@ -56,6 +61,7 @@ std::optional<RunningCluster> find_cluster(Questions& questions, const std::vect
     const auto answer = questions.get({url}, "/members", patience);
     if (!answer) continue;
     auto cluster = read_members(*answer);
+    if (cluster) cluster->told_by = url;
     if (cluster && fits(*cluster)) return cluster;
     if (!first) first = std::move(cluster);
   }
@@ -99,29 +105,75 @@ base::Result<MemberRecord> find_self(const config::Config& config, const config:
   return *std::move(self);
 }
 
+/// Nothing if the member does not answer.
+std::optional<PeerVersions> ask_versions(Questions& questions, const std::vector<std::string>& urls, std::uint64_t cluster_id, base::Duration patience) {
+  // The answer about the version does not say who gives it.
+  const auto identity = questions.get(urls, "/members", patience);
+  if (!identity || !identity->is_of_cluster(cluster_id)) return std::nullopt;
+  const auto answer = questions.get(urls, "/version", patience);
+  return answer ? std::optional(read_versions(*answer)) : std::nullopt;
+}
+
+base::Error incompatible(const std::string& why) { return base::Error(Errc::kCannotJoin, "incompatible with current running cluster: " + why); }
+
+/// `finding` says why `old` is taken for an etcd before 3.5.
+base::Error beside_old_etcd(const RunningCluster& cluster, const MemberRecord& old, const std::string& finding) {
+  const std::string what = fmt::format("member {:x} {}. etcd 3.4 and older would crash beside this member. ", old.id, finding);
+  if (old.client_urls.empty()) return incompatible(what + "Run etcdppd or a newer etcd on all members");
+  const std::string name = old.name.contains('/') ? base::hex(old.id) : old.name;
+  return incompatible(what + "If you have added this member, remove it again. " + way_from_old_etcd(cluster.members, {.id = old.id, .data_dir = name + ".etcdpp"}));
+}
+
+base::Result<> check_not_old(const RunningCluster& cluster, const MemberRecord& member, const std::optional<PeerVersions>& versions) {
+  if (!versions || !versions->server || *versions->server >= kEtcd35) return {};
+  return beside_old_etcd(cluster, member, fmt::format("is etcd {}.{}", versions->server->major, versions->server->minor));
+}
+
 /// Whether a server of this version may join.
 base::Result<> check_versions(Questions& questions, const RunningCluster& cluster, std::uint64_t self) {
-  const auto incompatible = [](const std::string& why) { return base::Error(Errc::kCannotJoin, "incompatible with current running cluster: " + why); };
-  bool known = false, downgrading = false;
+  std::optional<Version> version;
+  const MemberRecord* silent = nullptr;
+  bool downgrading = false;
   for (const MemberRecord& member : cluster.members) {
     if (member.id == self) continue;
-    // The answer about the version does not say who gives it.
-    const auto identity = questions.get(member.peer_urls, "/members", kJoinPatience);
-    if (!identity || !identity->is_of_cluster(cluster.id)) continue;
-    const auto answer = questions.get(member.peer_urls, "/version", kJoinPatience);
-    if (!answer) continue;
-    const auto document = nlohmann::json::parse(answer->body, nullptr, false);
-    const auto version = document.is_object() ? document.find("etcdcluster") : document.end();
-    if (!document.is_object() || version == document.end() || !version->is_string()) continue;
-    const auto parsed = Version::parse(version->get_ref<const std::string&>());
-    if (!parsed) continue;
-    known = true;
-    if (*parsed < kOldestCluster || *parsed > own_version()) return incompatible(fmt::format("it has version {}, and this server {}", parsed->text(), own_version().text()));
+    const auto versions = ask_versions(questions, member.peer_urls, cluster.id, kJoinPatience);
+    ETCDPP_TRY(check_not_old(cluster, member, versions));
+    if (!versions && !member.client_urls.empty()) silent = &member;
+    if (!versions || !versions->cluster) continue;
+    version = versions->cluster;
+    if (*version < kOldestCluster || *version > own_version()) return incompatible(fmt::format("it has version {}, and this server {}", version->text(), own_version().text()));
     if (const auto enabled = questions.get(member.peer_urls, "/downgrade/enabled", kJoinPatience)) downgrading |= enabled->body.starts_with("true");
   }
-  if (!known) return incompatible("no member tells the version of the cluster");
+  if (!version) return incompatible("no member tells the version of the cluster");
+  if (silent && is_version_of_old_cluster(version))
+    return beside_old_etcd(cluster, *silent, fmt::format("does not answer, and may be of version {}, like the cluster; if it is newer, start it first", version->text()));
   if (downgrading) return incompatible("a downgrade is enabled; wait until it has ended, or run `etcdctl downgrade cancel`");
   return {};
+}
+
+/// Whether a member of a new cluster may begin beside those that run. The others may be starting, so it asks as few as it can.
+base::Result<> check_first_versions(Questions& questions, const RunningCluster& cluster, std::uint64_t self) {
+  const auto first = ask_versions(questions, {cluster.told_by}, cluster.id, kFirstStartPatience);
+  // Only etcd 3.5 can have older members beside it, and would pass on the entries of this one to them.
+  if (first && first->server > kEtcd35) return {};
+  for (const MemberRecord& member : cluster.members)
+    if (member.id != self) ETCDPP_TRY(check_not_old(cluster, member, ask_versions(questions, member.peer_urls, cluster.id, kFirstStartPatience)));
+  return {};
+}
+
+/// Whether the member that has told about the cluster has data, although no member has ever served.
+bool was_just_restored(Questions& questions, const RunningCluster& cluster) {
+  if (!std::ranges::all_of(cluster.members, [](const MemberRecord& member) { return member.client_urls.empty(); })) return false;
+  bool restored = false;
+  ask_about_store([&](net::OutgoingRequest request, Done<PeerAnswer> done) { done(questions.ask({cluster.told_by}, std::move(request), kFirstStartPatience)); }, cluster.id,
+                  [&restored](PeerStore store) { restored = store == PeerStore::kUsed; });
+  return restored;
+}
+
+Joining join(RunningCluster cluster, std::uint64_t self, base::Logger& logger) {
+  logger.info("joining a running cluster", {{"local-member-id", base::hex(self)}, {"cluster-id", base::hex(cluster.id)}, {"members", cluster.members.size()}});
+  std::erase_if(cluster.members, [self](const MemberRecord& member) { return member.id == self; });
+  return {self, cluster.id, std::move(cluster.members)};
 }
 
 }  // namespace
@@ -137,7 +189,7 @@ base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, s
     if (name != config.name) std::ranges::copy(config::url_texts(members_urls), std::back_inserter(urls));
   std::ranges::sort(urls);
   if (urls.empty() && !joins) return std::nullopt;
-  Questions questions(clock, std::move(tls));
+  Questions questions(clock, std::move(tls), config::peer_source_address(config));
   auto cluster = find_cluster(questions, urls, joins ? kJoinPatience : kFirstStartPatience,
                               [&](const RunningCluster& found) { return !joins || find_self(config, flags, found, config::address_of).has_value(); });
   if (!joins) {
@@ -150,21 +202,24 @@ base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, s
           (member.id == self->id || (cluster->id == identity.cluster_id && same_urls(member.peer_urls, config::url_texts(config.initial_advertise_peer_urls)))))
         return base::Error(Errc::kCannotJoin, fmt::format("member {0:x} has already been bootstrapped. If its data directory is lost, run `etcdppctl member replace "
                                                           "{0:x}`, and start with the settings that it shows", member.id));
+    if (cluster->id != identity.cluster_id || self == identity.members.end()) return std::nullopt;
+    ETCDPP_TRY(check_first_versions(questions, *cluster, self->id));
+    // With an empty log, this member can take the database also from a leader that needs it for its majority.
+    if (was_just_restored(questions, *cluster)) return join(*std::move(cluster), self->id, logger);
     return std::nullopt;
   }
   if (!cluster)
     return base::Error(Errc::kCannotJoin, fmt::format("cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs ({}); start "
                                                       "the cluster first, or correct --initial-cluster", fmt::join(urls, ", ")));
   ETCDPP_ASSIGN(const MemberRecord self, when_names_resolve(logger, [&](const auto& resolve) { return find_self(config, flags, *cluster, resolve); }));
-  if (self.started())
+  // The first members of a cluster, also of a restored one, have their names before they have run.
+  if (!self.client_urls.empty())
     return base::Error(Errc::kCannotJoin, fmt::format("member {0:x} has already been running as \"{1}\", and its data directory is not here. Without it, the member would not "
                                                       "know what it has promised to the others. Give back the directory, or replace the member with "
                                                       "`etcdppctl member replace {0:x}`", self.id, self.name));
   ETCDPP_TRY(may_start(std::ranges::count_if(cluster->members, &MemberRecord::is_learner), config.max_learners));
   ETCDPP_TRY(check_versions(questions, *cluster, self.id));
-  logger.info("joining a running cluster", {{"local-member-id", base::hex(self.id)}, {"cluster-id", base::hex(cluster->id)}, {"members", cluster->members.size()}});
-  std::erase_if(cluster->members, [&](const MemberRecord& member) { return member.id == self.id; });
-  return Joining{self.id, cluster->id, std::move(cluster->members)};
+  return join(*std::move(cluster), self.id, logger);
 }
 
 }  // namespace etcdpp::server

@@ -42,8 +42,8 @@ class PeerClient {
   static constexpr base::Duration kNearby = std::chrono::milliseconds(16);
   static constexpr std::size_t kMostConnections = 4096;
 
-  /// Without `tls`, https and unixs URLs cannot be reached.
-  PeerClient(net::IoThread& thread, std::shared_ptr<net::Tls> tls);
+  /// Without `tls`, https and unixs URLs cannot be reached. `source_address` is for net::HttpClient::connect_from().
+  PeerClient(net::IoThread& thread, std::shared_ptr<net::Tls> tls, std::string source_address);
   /// stop() must have been called if the thread still runs.
   ~PeerClient();
 

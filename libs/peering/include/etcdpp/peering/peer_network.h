@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -21,6 +22,7 @@
 #include <etcdpp/peering/core_alarm.h>
 #include <etcdpp/peering/corruption_checks.h>
 #include <etcdpp/peering/lease_batches.h>
+#include <etcdpp/peering/origin_guard.h>
 #include <etcdpp/peering/peer_client.h>
 #include <etcdpp/peering/snapshot_transfers.h>
 #include <etcdpp/peering/state_watch.h>
@@ -79,6 +81,8 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   /// Sends the same request to all other members. `then` gets the answers that came in time, in the thread of this network,
   /// or at once if there is nobody to ask. Answers that do not name this cluster come from strangers, and are left out.
   void ask_others(const net::OutgoingRequest& request, base::Duration patience, std::move_only_function<void(PeerAnswers)> then);
+  /// How many bytes have arrived in the longest transfer of a database so far.
+  std::uint64_t most_received_bytes() const { return most_received_bytes_; }
   /// For the metrics.
   std::vector<transport::PeerNumbers> numbers() const;
 
@@ -103,6 +107,7 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   void snapshot_sent(raft::NodeId to, raft::Index index, bool taken) override;
   base::Result<std::unique_ptr<transport::IncomingSnapshot>> begin_snapshot(raft::Message message, transport::DatabaseForm form) override;
 
+  void guard_origin();
   void send_snapshot(raft::Message message);
   void ask_all(const std::vector<raft::NodeId>& ids, const net::OutgoingRequest& request, base::Duration patience, std::move_only_function<void(PeerAnswers)> then);
 
@@ -119,11 +124,13 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   Member* member_ = nullptr;
   Events events_;
   std::optional<transport::Transport> transport_;
+  std::optional<OriginGuard> origin_guard_;
   std::optional<SnapshotTransfers> transfers_;
   std::optional<CoreAlarm> alarm_;
   std::optional<StateWatch> state_watch_;
   std::optional<CorruptionChecks> corruption_checks_;
   bool running_ = false;
+  std::atomic<std::uint64_t> most_received_bytes_{0};
 
   mutable std::mutex mutex_;
   /// The peer URLs of the other members.

@@ -65,6 +65,8 @@ class Transport {
     std::shared_ptr<net::Tls> tls{};
     /// A stream from a peer is opened anew after this silence. Peers send a sign of life three times in five seconds.
     base::Duration read_timeout = std::chrono::seconds(5);
+    /// The IP address from which connections to peers are made. Empty: the system chooses.
+    std::string source_address{};
   };
 
   Transport(Options options, net::IoThread& thread, LocalMember& member);
