@@ -18,8 +18,10 @@
 #include <etcdpp/base/random.h>
 #include <etcdpp/base/standard_files.h>
 #include <etcdpp/base/standard_output.h>
+#include <etcdpp/config/etcd_service.h>
 #include <etcdpp/config/flags.h>
 #include <etcdpp/config/zap_logger.h>
+#include <etcdpp/datadir/misplaced_data.h>
 #include <etcdpp/proto/protobuf_log.h>
 #include <etcdpp/server/server.h>
 #include <etcdpp/server/service_manager.h>
@@ -78,6 +80,19 @@ std::int64_t wall_microseconds() {
   std::_Exit(1);
 }
 
+/// The data directory of the etcd whose place this process takes, or nothing. The unit of systemd names its settings.
+std::string former_data_dir(base::Logger& logger) {
+  constexpr std::size_t kMostBytes = 1u << 20;
+  const char* const path = std::getenv("ETCDPP_REPLACES");
+  if (path == nullptr || !base::posix_env().exists(path)) return {};
+  std::string text(kMostBytes, '\0');
+  const auto file = base::posix_env().open(path, base::OpenMode::kReadOnly);
+  const auto size = file ? (*file)->read_at(0, text.data(), text.size()) : file.error();
+  if (!size) logger.warn("the settings of etcd cannot be read; if it has data, check --data-dir", {{"error", size.error().message()}});
+  text.resize(size.value_or(0));
+  return config::data_dir_of_etcd_service(text, base::posix_env());
+}
+
 config::ZapLogger* fault_logger = nullptr;
 
 }  // namespace
@@ -119,6 +134,10 @@ int main(int argc, char** argv) {
       {.tell = [](std::string_view what) { fault_logger->fatal("database cannot be used any more", {{"error", what}}); }});
 
   const config::Config& config = command.config;
+  if (const auto checked = server::check_for_misplaced_data(config, former_data_dir(**logger), base::posix_env()); !checked) {
+    (*logger)->error("failed to start etcd", {{"error", checked.error().message()}});  // not fatal, for the reason below
+    return 1;
+  }
   server::ServiceManager manager(service, **logger);
   manager.starting("Opening " + config.effective_data_dir());
   // The start runs in its own thread, so that a signal can end a long start at once.
@@ -145,6 +164,10 @@ int main(int argc, char** argv) {
               (*logger)->error("the member has been permanently removed from the cluster; the data-dir used by this member must be removed before you add it again",
                                {{"data-dir", config.effective_data_dir()}});
               kill(getpid(), SIGTERM);  // the main thread waits for it
+            },
+        .on_waiting =
+            [&](std::string_view what) {
+              manager.waiting("Not serving yet; waiting for " + std::string(what), [&] { return started ? server->progress() : 0; }, is_alive);
             },
     });
     if (!result) {

@@ -105,6 +105,7 @@ class Server::Running {
   base::Result<> start(Options options);
   void stop();
   base::Instant last_turn() const { return member_->last_turn(); }
+  std::uint64_t progress() const { return member_->state().applied + (network_ ? network_->most_received_bytes() : 0); }
 
  private:
   /// Logs etcd's name for the step of the start that has failed. The caller of start() logs the reason.
@@ -204,6 +205,7 @@ base::Result<> Server::Running::start(Options options) {
   const auto on_peer_port = options.on_peer_port;
   const std::uint64_t seed = options.seed;
   base::Env& env = options.env;
+  if (!existed && options.on_waiting) options.on_waiting("the other members of the cluster");
   ETCDPP_TRY(open_member(options, !existed));
   ETCDPP_TRY(recall_divergence(env, existed));
   if (config_.feature_gates.initial_corrupt_check && existed && network_) ETCDPP_TRY(compare_with_others(*member_, tls_.peers));
@@ -213,6 +215,7 @@ base::Result<> Server::Running::start(Options options) {
   if (on_peer_port) on_peer_port({*member_, [this] { threads_->core().wake(); }});
   if (network_)
     network_->start(*member_, *hasher_, {.on_messages = [this] { threads_->core().heard_peers(); }, .on_removed = on_removed, .on_diverged = [this, &env] { turn_away(env); }});
+  if (options.on_waiting) options.on_waiting("a majority of the cluster");
   threads_->start();
   maintenance_->defragment_at_start();
   for (const auto& listener : monitoring_listeners_) {
@@ -403,5 +406,6 @@ base::Result<std::unique_ptr<Server>> Server::start(const config::Config& config
 
 void Server::stop() { running_->stop(); }
 base::Instant Server::last_turn() const { return running_->last_turn(); }
+std::uint64_t Server::progress() const { return running_->progress(); }
 
 }  // namespace etcdpp::server

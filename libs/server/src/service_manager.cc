@@ -1,5 +1,6 @@
 #include <etcdpp/server/service_manager.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <charconv>
 #include <cstddef>
@@ -7,6 +8,7 @@
 #include <cstring>
 #include <ctime>
 #include <optional>
+#include <utility>
 
 #include <pthread.h>
 #include <sys/socket.h>
@@ -79,6 +81,17 @@ ServiceManager::~ServiceManager() {
 
 void ServiceManager::starting(std::string_view status) { enter(Phase::kStarting, status_line(status)); }
 
+void ServiceManager::waiting(std::string_view status, std::function<std::uint64_t()> progress, std::function<bool()> is_alive) {
+  if (options_.socket.empty()) return;
+  std::lock_guard lock(mutex_);
+  progress_ = std::move(progress);
+  is_alive_ = std::move(is_alive);
+  // An earlier wait may have ended the start already. The status still changes then.
+  phase_ = std::max(phase_, Phase::kWaiting);
+  tell(status_line(status));
+  changed_.notify_all();
+}
+
 void ServiceManager::ready(std::string_view status, std::function<bool()> is_alive) {
   if (options_.socket.empty()) return;
   logger_.info("notifying init daemon");
@@ -104,12 +117,12 @@ void ServiceManager::enter(Phase phase, std::string_view message) {
 void ServiceManager::run() {
   ::pthread_setname_np(::pthread_self(), "systemd");
   std::unique_lock lock(mutex_);
-  base::Duration used = processor_time();
+  last_processor_time_ = processor_time();
   while (phase_ != Phase::kEnded) {
     const Phase phase = phase_;
     const auto changed = [&]() ETCDPP_WITH_LOCK(mutex_) { return phase_ != phase; };
     const bool watched = phase == Phase::kServing && options_.watchdog > base::Duration{};
-    if (phase != Phase::kStarting && phase != Phase::kStopping && !watched) {
+    if (phase != Phase::kStarting && phase != Phase::kWaiting && phase != Phase::kStopping && !watched) {
       changed_.wait(lock, changed);
       continue;
     }
@@ -118,10 +131,24 @@ void ServiceManager::run() {
       if (!is_alive_ || is_alive_()) tell("WATCHDOG=1");
       continue;
     }
-    const base::Duration now = processor_time();
-    if (now - used >= kProgress) tell("EXTEND_TIMEOUT_USEC=" + microseconds(kExtension * options_.progress_interval));
-    used = now;
+    if (makes_progress()) {
+      tell("EXTEND_TIMEOUT_USEC=" + microseconds(kExtension * options_.progress_interval));
+    } else if (phase == Phase::kWaiting) {
+      logger_.warn("the member does not serve yet, and waits for others; telling the init daemon that the start is over");
+      phase_ = Phase::kServing;
+      tell("READY=1");
+    }
   }
+}
+
+bool ServiceManager::makes_progress() {
+  // A member that waits uses the processor too, for its ticks and its attempts to connect.
+  if (phase_ == Phase::kWaiting) {
+    const std::uint64_t now = progress_();
+    return std::exchange(last_progress_, now) != now;
+  }
+  const base::Duration now = processor_time();
+  return now - std::exchange(last_processor_time_, now) >= kProgress;
 }
 
 void ServiceManager::tell(std::string_view message) {

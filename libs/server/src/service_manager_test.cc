@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdlib>
@@ -95,6 +96,21 @@ TEST_CASE("service manager: a start that works on gets more time") {
   CHECK(systemd.next() == "STATUS=Opening");
   work_until([&] { return !systemd.quiet(); });
   CHECK(systemd.next() == "EXTEND_TIMEOUT_USEC=120000");
+}
+
+TEST_CASE("service manager: a wait gets more time while it makes progress, and then ends the start") {
+  Listener systemd;
+  ServiceManager manager({.socket = systemd.name(), .watchdog = 20ms, .progress_interval = 20ms}, base::null_logger());
+  manager.waiting("Waiting", [looks = std::uint64_t{0}]() mutable { return std::min<std::uint64_t>(++looks, 2); }, [] { return true; });
+  CHECK(systemd.next() == "STATUS=Waiting");
+  for (int i = 0; i < 2; ++i) CHECK(systemd.next() == "EXTEND_TIMEOUT_USEC=120000");
+  work_until([&] { return !systemd.quiet(); });
+  CHECK(systemd.next() == "READY=1");
+  CHECK(systemd.next() == "WATCHDOG=1");
+  manager.ready("Serving", {});
+  std::string message = systemd.next();
+  while (message == "WATCHDOG=1") message = systemd.next();
+  CHECK(message == "READY=1\nSTATUS=Serving");
 }
 
 TEST_CASE("service manager: the watchdog hears of a member that is alive, and nothing of one that hangs") {

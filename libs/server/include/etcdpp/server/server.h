@@ -3,6 +3,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/env.h>
@@ -51,6 +52,9 @@ class Server {
     Peers* peers = nullptr;
     /// Called before the threads start, so that the owner of `peers` can connect them to the member.
     std::function<void(PeerPort)> on_peer_port = {};
+    /// Called within start() when the member begins to wait for others, which may take for ever. `what` says for what, such
+    /// as "a majority of the cluster".
+    std::function<void(std::string_view what)> on_waiting = {};
   };
   /// Opens the data directory, binds the listeners and starts the member. It serves clients as soon as it has published
   /// itself through the log. The error is a single line that says what to do.
@@ -68,6 +72,9 @@ class Server {
   /// The time when the loops of raft and apply last ran. Unless they hang, they run at every heartbeat interval.
   /// Threads: any.
   base::Instant last_turn() const;
+  /// A number that grows while the member applies entries, or gets further than before in receiving a database.
+  /// Threads: any.
+  std::uint64_t progress() const;
 
  private:
   class Running;
