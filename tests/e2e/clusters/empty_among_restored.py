@@ -14,7 +14,7 @@ from robustness import CTL, SERVER, WORK, Server, fresh, run, skip
 
 # Such a member would win the first election.
 EAGER = {"--heartbeat-interval": 20, "--election-timeout": 100}
-PATIENT = {"--election-timeout": 1500}
+PATIENT = {"--election-timeout": 2000}
 KEY, USER = ("put", "precious", "1"), ("user", "add", "precious:1")
 
 

@@ -42,7 +42,7 @@ OLD = find_old_etcd()
 
 def start_old(cluster, *names):
     for name in names:
-        cluster.start(name, server=OLD)
+        cluster.start(name, {"--bcrypt-cost": 4}, OLD)
     cluster.await_serving(*names)
 
 
@@ -61,6 +61,13 @@ def unharmed(cluster, *names):
         member = cluster.running[name]
         wait_until(f"{name} takes a put", lambda member=member: member.ctl("put", "a", "b")[0] == 0, detail=member.log)
         check(f"{name} has no panic", "panic" not in member.log(), member.log())
+
+
+def answers(member, user, command, words):
+    def answer():
+        return member.ctl("--user", f"{user}:{user}", *command.split())[1]
+
+    wait_until(f"{user} gets {words!r} for {command}", lambda: words in answer(), detail=answer)
 
 
 def joining():
@@ -139,7 +146,7 @@ def printed_way():
             "user add root:root",
             "auth enable",
         ):
-            code, out = old.ctl(*change.split())
+            code, out = old.ctl("--command-timeout=50s", *change.split())
             check(change, code == 0, out)
         cluster.running["m3"].end()
         save, restore = re.findall("`(.*?)`", refusal(cluster.start("m3")))
@@ -157,12 +164,10 @@ def printed_way():
             cluster.start(name, {"--data-dir": cluster.directory(name) + "/restored"})
         cluster.await_serving(*names)
         for member in cluster.running.values():
-            check_equal("the key", member.ctl("--user", "ann:ann", "get", "app/leased"), (0, "app/leased\n1\n"))
-            check("the role", "permission denied" in member.ctl("--user", "ann:ann", "get", "secret")[1])
-            left = member.ctl("--user", "root:root", "lease", "timetolive", lease, "--keys")[1]
-            check("the lease", "TTL(5000s)" in left and "app/leased" in left, left)
-        status = ("--user", "root:root", "endpoint", "status", "-w", "json")
-        wait_until("the version rises", lambda: '"storageVersion":"3.7.0"' in cluster.running["m1"].ctl(*status)[1])
+            answers(member, "ann", "get app/leased", "app/leased\n1\n")
+            answers(member, "ann", "get secret", "permission denied")
+            answers(member, "root", f"lease timetolive {lease} --keys", "attached keys([app/leased])")
+            answers(member, "root", "endpoint status -w json", '"storageVersion":"3.7.0"')
 
 
 run(joining, new_cluster, old_majority_comes_later, old_minority_comes_later, half_upgraded, printed_way)

@@ -6,8 +6,6 @@ import tempfile
 
 from member import ENV, Member, check, free_port, wait_until
 
-QUICK = {"--heartbeat-interval": 50, "--election-timeout": 500}
-
 
 class PlannedCluster:
     """Use it in a `with`. At the end, the members are killed and their directories removed."""
@@ -29,7 +27,7 @@ class PlannedCluster:
 
     def start(self, name, flags=(), server=None, env=ENV):
         """Does not wait for the member."""
-        flags = {"--name": name, "--initial-cluster": self.initial()} | QUICK | dict(flags)
+        flags = {"--name": name, "--initial-cluster": self.initial()} | dict(flags)
         port, peer_port = self.ports[name]
         self.running[name] = Member(
             self.ctl,
