@@ -7,7 +7,7 @@ etcdpp_add_library(mvcc
     src/index/index_root.cc src/index/key_index.cc src/index/tree_index.cc
     src/watch/event_log.cc src/watch/history_reader.cc src/watch/revision_events.cc src/watch/watch_catch_up.cc
     src/watch/watch_draft.cc src/watch/watch_fragments.cc src/watch/watch_hub.cc src/watch/watch_match.cc
-    src/watch/watch_progress.cc src/watch/watcher_set.cc
+    src/watch/watch_progress.cc src/watch/watcher_set.cc src/watch/catch_up_queue.cc
   DEPS etcdpp::base etcdpp::backend)
 
 etcdpp_add_test(mvcc_test
@@ -20,5 +20,5 @@ etcdpp_add_test(mvcc_test
 etcdpp_add_test(watch_test
   SOURCES
     src/watch/event_log_test.cc src/watch/history_reader_test.cc src/watch/watch_hub_test.cc
-    src/watch/watcher_set_test.cc
+    src/watch/watcher_set_test.cc src/watch/catch_up_queue_test.cc
   DEPS etcdpp::mvcc)

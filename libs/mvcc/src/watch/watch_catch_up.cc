@@ -2,7 +2,9 @@
 #include <etcdpp/mvcc/watch_hub.h>
 
 #include <algorithm>
+#include <cstdint>
 
+#include "catch_up_queue.h"
 #include "watcher.h"
 
 namespace etcdpp::mvcc {
@@ -22,89 +24,71 @@ std::size_t estimate_matches(const RevisionEvents& revision, const KeyRange& ran
 
 }  // namespace
 
-void WatchHub::catch_up() {
-  if (lagging_->empty()) return;
+bool WatchHub::cancel_compacted(CatchUpQueue& queue) {
   const std::int64_t compact_revision = store_.compact_revision();
-  std::vector<Watcher*> group;
-  std::int64_t from = cursor_;
-  std::vector<std::pair<Stream*, WatchId>> compacted;
-  for (std::size_t n = 0; n < options_.watchers_per_round && !lagging_->empty(); ++n) {
-    Watcher& watcher = *lagging_->first();
-    lagging_->erase(watcher);
-    watcher.place = Watcher::Place::kNone;
-    if (watcher.next < compact_revision) {
-      compacted.emplace_back(watcher.stream, watcher.id);
-    } else if (watcher.next > cursor_ || !watcher.stream->sink.has_room()) {
-      join_or_lag(watcher);
-    } else {
-      group.push_back(&watcher);
-      from = std::min(from, watcher.next);
-    }
-  }
-  for (const auto& [stream, id] : compacted) {
-    stream->sink.send({.watch_id = id, .revision = 0, .canceled = true, .compact_revision = compact_revision});
-    stream->watchers.erase(id);
-    stream->ended.insert(id);
-    if (stream->ended.size() > Stream::kMaxEnded) stream->ended.erase(stream->ended.begin());
+  const std::vector<Watcher*> compacted = queue.take(0, compact_revision - 1, options_.watchers_per_round);
+  for (const Watcher* watcher : compacted) {
+    Stream& stream = *watcher->stream;
+    const WatchId id = watcher->id;
+    stream.sink.send({.watch_id = id, .revision = 0, .canceled = true, .compact_revision = compact_revision});
+    stream.watchers.erase(id);
+    stream.ended.insert(id);
+    if (stream.ended.size() > Stream::kMaxEnded) stream.ended.erase(stream.ended.begin());
     forget(1);
   }
-  if (group.empty()) return;
+  return compacted.size() < options_.watchers_per_round;
+}
 
+std::vector<WatchHub::Watcher*> WatchHub::group_for(CatchUpQueue& queue, std::int64_t from, std::int64_t covered_to) {
+  queue.end_read(covered_to, covered_to >= cursor_);
+  std::vector<Watcher*> group;
+  // If the read has brought nothing, those who asked for it are judged anew.
+  for (Watcher* watcher : queue.take(from, std::max(from, covered_to), options_.watchers_per_round)) {
+    if (watcher->next <= covered_to && watcher->stream->sink.has_room())
+      group.push_back(watcher);
+    else
+      join_or_lag(*watcher);
+  }
+  return group;
+}
+
+void WatchHub::catch_up() {
+  if (lagging_->empty() || !cancel_compacted(*lagging_)) return;
+  // This reads no revision, but tells where the log begins.
+  log_.read(cursor_, cursor_, 0, 0, batch_);
+  for (Watcher* watcher : lagging_->take(0, std::min(batch_.first - 1, cursor_), SIZE_MAX)) {
+    watcher->place = Watcher::Place::kDistant;
+    distant_->insert(*watcher);
+  }
+  if (lagging_->empty()) return;
+
+  const std::int64_t from = lagging_->begin_read();
   log_.read(from, cursor_, options_.revisions_per_round, options_.bytes_per_response, batch_);
-  if (batch_.first > from) {
-    // The log does not go back far enough for some of them.
-    from = cursor_;
-    std::erase_if(group, [&](Watcher* watcher) {
-      if (watcher->next >= batch_.first) {
-        from = std::min(from, watcher->next);
-        return false;
-      }
-      watcher->place = Watcher::Place::kDistant;
-      distant_->push_back(*watcher);
-      return true;
-    });
-    if (group.empty()) return;
-    log_.read(from, cursor_, options_.revisions_per_round, options_.bytes_per_response, batch_);
-  }
-  if (batch_.revisions.empty()) {
-    // The log was shortened between the two reads. These watchers will be found to need the database next time.
-    for (Watcher* watcher : group) join_or_lag(*watcher);
-    return;
-  }
-  feed(group, batch_.revisions, batch_.revisions.back().revision(), batch_.head);
+  // There are no revisions if the log was shortened between the two reads.
+  const std::int64_t covered_to = batch_.revisions.empty() ? from - 1 : batch_.revisions.back().revision();
+  std::vector<Watcher*> group = group_for(*lagging_, from, covered_to);
+  feed(group, batch_.revisions, covered_to, batch_.head);
   end_pass();
 }
 
 void WatchHub::request_history() {
-  if (asked_ || distant_->empty()) return;
-  std::int64_t from = distant_->first()->next;
+  if (asked_ || distant_->empty() || !cancel_compacted(*distant_) || distant_->empty()) return;
+  asked_from_ = distant_->begin_read();
   std::size_t room = options_.bytes_of_history;
-  reading_.clear();
-  while (!distant_->empty() && reading_.size() < options_.watchers_per_round) {
-    Watcher& watcher = *distant_->first();
-    distant_->erase(watcher);
-    watcher.place = Watcher::Place::kReading;
-    reading_.push_back(&watcher);
-    from = std::min(from, watcher.next);
-    room = std::max(room, std::min(options_.bytes_per_response, watcher.stream->sink.room()));
-  }
+  for (const Watcher* watcher : distant_->between(asked_from_, asked_from_, options_.watchers_per_round))
+    room = std::max(room, std::min(options_.bytes_per_response, watcher->stream->sink.room()));
   asked_ = true;
-  store_.read_history(++ticket_, from, room);
+  store_.read_history(++ticket_, asked_from_, room);
 }
 
 void WatchHub::on_history(HistoryBatch batch) {
   if (!asked_ || batch.ticket != ticket_) return;
   asked_ = false;
-  std::vector<Watcher*> group;
-  for (Watcher* watcher : reading_) {
-    if (!watcher) continue;
-    watcher->place = Watcher::Place::kNone;
-    group.push_back(watcher);
-  }
-  reading_.clear();
   // The database may be ahead of this hub's position in the log. Revisions after the cursor come from the log.
   while (!batch.revisions.empty() && batch.revisions.back().revision() > cursor_) batch.revisions.pop_back();
-  feed(group, batch.revisions, std::min(batch.covered_to, cursor_), batch.current_revision);
+  const std::int64_t covered_to = std::min(batch.covered_to, cursor_);
+  std::vector<Watcher*> group = group_for(*distant_, asked_from_, covered_to);
+  feed(group, batch.revisions, covered_to, batch.current_revision);
   end_pass();
 }
 
@@ -113,8 +97,7 @@ void WatchHub::feed(std::vector<Watcher*>& group, std::span<const RevisionEvents
   std::size_t given = 0;
   const std::size_t width = std::max<std::size_t>(1, widest(revisions));
   if (width > options_.events_at_once || width * group.size() > options_.matches_per_revision) {
-    // Those that are furthest behind come first, because these revisions may be older than what the others need.
-    std::ranges::stable_sort(group, {}, &Watcher::next);
+    // The group begins with those that are furthest behind. These revisions may be older than what the others need.
     const std::size_t most = std::min(group.size(), std::max<std::size_t>(1, options_.matches_per_revision / width));
     const auto wide = std::ranges::find(revisions, width, &RevisionEvents::size);
     std::size_t kept = 0;

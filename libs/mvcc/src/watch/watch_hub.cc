@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <string>
 
+#include "catch_up_queue.h"
 #include "watcher.h"
 
 namespace etcdpp::mvcc {
@@ -43,8 +44,8 @@ WatchHub::WatchHub(const WatchHubOptions& options, EventLog& log, EventLog::List
       random_(random),
       cursor_(log.head()),
       synced_(random_.next()),
-      lagging_(std::make_unique<WatcherList>()),
-      distant_(std::make_unique<WatcherList>()),
+      lagging_(std::make_unique<CatchUpQueue>()),
+      distant_(std::make_unique<CatchUpQueue>()),
       awaiting_draft_(std::make_unique<WatcherList>()) {}
 
 WatchHub::~WatchHub() = default;
@@ -146,7 +147,6 @@ void WatchHub::remove(Watcher& watcher) {
     case Watcher::Place::kParked: watcher.stream->parked.erase(watcher); break;
     case Watcher::Place::kDrafting: std::erase_if(drafting_, [&](const Drafting& job) { return job.watcher == &watcher; }); break;
     case Watcher::Place::kAwaitingDraft: awaiting_draft_->erase(watcher); break;
-    case Watcher::Place::kReading: std::replace(reading_.begin(), reading_.end(), &watcher, static_cast<Watcher*>(nullptr)); break;
   }
   watcher.place = Watcher::Place::kNone;
 }
@@ -177,7 +177,8 @@ void WatchHub::join_or_lag(Watcher& watcher) {
     if (watcher.settles_at() > cursor_) watcher.stream->ahead.emplace(watcher.settles_at(), watcher.id);
   } else if (watcher.stream->sink.has_room()) {
     watcher.place = Watcher::Place::kLagging;
-    lagging_->push_back(watcher);
+    if (std::exchange(watcher.ticket_revision, watcher.next) != watcher.next) watcher.ticket = ++last_watcher_ticket_;
+    lagging_->insert(watcher);
   } else {
     watcher.place = Watcher::Place::kParked;
     watcher.stream->parked.push_back(watcher);
@@ -215,7 +216,7 @@ bool WatchHub::step(base::Instant now) {
   catch_up();
   request_history();
   send_due_progress(now);
-  return more || !lagging_->empty() || !drafting_.empty() || (!awaiting_draft_->empty() && !asked_);
+  return more || !lagging_->empty() || !drafting_.empty() || (!asked_ && !(awaiting_draft_->empty() && distant_->empty()));
 }
 
 // --- Synced watchers.

@@ -11,7 +11,7 @@ namespace etcdpp::mvcc {
 
 /// One watcher of a stream. `place` says in which of the hub's collections it is.
 struct WatchHub::Watcher {
-  enum class Place : std::uint8_t { kNone, kSynced, kLagging, kDistant, kReading, kParked, kDrafting, kAwaitingDraft };
+  enum class Place : std::uint8_t { kNone, kSynced, kLagging, kDistant, kParked, kDrafting, kAwaitingDraft };
 
   Stream* stream;
   WatchId id;
@@ -26,6 +26,9 @@ struct WatchHub::Watcher {
   std::int64_t start_revision;
   /// The next revision that the watcher needs. For a synced watcher, it counts only if it is above the hub's cursor.
   std::int64_t next;
+  /// Orders the watchers by how long they have lagged without progress. It was drawn when `next` was `ticket_revision`.
+  std::uint64_t ticket = 0;
+  std::int64_t ticket_revision = 0;
   /// The position of the watcher in the hub's touched_, if `pass` is equal to that of the hub.
   std::uint32_t pass = 0;
   std::uint32_t slot = 0;

@@ -106,8 +106,9 @@ struct WatchHubOptions {
 ///  - Drafting: its next response is very long. The hub writes one such response at a time, and other such watchers wait.
 ///
 /// Lagging watchers are served in rounds of up to 512, from the log, or from the database if the log does not go back
-/// far enough. They are synced again when they reach the cursor. All of this happens in the hub's own thread, so no
-/// event is lost or sent twice.
+/// far enough. The rounds take turns between old and recent revisions, so no watcher starves while others keep arriving.
+/// They are synced again when they reach the cursor. All of this happens in the hub's own thread, so no event is lost or
+/// sent twice.
 ///
 /// Threads: one owner, the I/O thread. Other threads send messages to it. Pure: the time is an argument, and the jitter
 /// of progress notifications comes from a random generator.
@@ -164,6 +165,7 @@ class WatchHub {
  private:
   struct Watcher;
   class WatcherList;
+  class CatchUpQueue;
   struct Touched;
   struct Match;
   struct Drafting;
@@ -179,6 +181,10 @@ class WatchHub {
   bool advance();
   /// Sends one or more revisions from the front of `revisions` to the synced watchers, and returns how many.
   std::size_t deliver_to_synced(std::span<const RevisionEvents> revisions);
+  /// Cancels one round of the watchers whose next revision has been compacted. Returns false if some may be left.
+  bool cancel_compacted(CatchUpQueue& queue);
+  /// Takes the watchers for which a read has brought something.
+  std::vector<Watcher*> group_for(CatchUpQueue& queue, std::int64_t from, std::int64_t covered_to);
   void catch_up();
   void feed(std::vector<Watcher*>& group, std::span<const RevisionEvents> revisions, std::int64_t covered_to, std::int64_t header);
   void request_history();
@@ -216,16 +222,16 @@ class WatchHub {
   std::int64_t cursor_;
   std::uint64_t epoch_ = 0;
   WatcherSet synced_;
-  /// Watchers behind the cursor whose streams have room. The next round serves them.
-  std::unique_ptr<WatcherList> lagging_;
-  /// Watchers that need revisions which the log no longer has. They wait for the next request to the database.
-  std::unique_ptr<WatcherList> distant_;
-  /// Watchers for which the database is being read. Null if a watcher was removed meanwhile.
-  std::vector<Watcher*> reading_;
+  /// Watchers behind the cursor whose streams have room.
+  std::unique_ptr<CatchUpQueue> lagging_;
+  /// Watchers that need revisions which the log no longer has. They stay here while the database is being read.
+  std::unique_ptr<CatchUpQueue> distant_;
+  std::uint64_t last_watcher_ticket_ = 0;
   /// The long responses, of which the first is being written, and the watchers for which this queue had no room.
   std::vector<Drafting> drafting_;
   std::unique_ptr<WatcherList> awaiting_draft_;
   bool asked_ = false;
+  std::int64_t asked_from_ = 0;
   std::uint64_t ticket_ = 0;
 
   // Working memory, which is reused.
