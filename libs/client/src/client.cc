@@ -6,28 +6,37 @@
 
 #include "connections.h"
 #include "retry.h"
+#include "stall_watch.h"
 
 namespace etcdpp::client {
 namespace {
 
 namespace pb = etcdserverpb;
 
-std::optional<Clock::time_point> deadline_of(const CallOptions& how) {
-  constexpr std::chrono::hours kLongest{24 * 365 * 10};  // what is added to the clock must not overflow it
-  if (!how.timeout) return std::nullopt;
-  return Clock::now() + std::min<std::chrono::milliseconds>(*how.timeout, kLongest);
+constexpr std::chrono::hours kLongestLimit{24 * 365 * 10};  // what is added to the clock must not overflow it
+
+std::optional<Clock::time_point> deadline_of(std::optional<std::chrono::milliseconds> timeout) {
+  if (!timeout) return std::nullopt;
+  return Clock::now() + std::min<std::chrono::milliseconds>(*timeout, kLongestLimit);
+}
+
+/// When a stream counts as stalled, if it may be silent for this many of its stall timeouts.
+std::optional<StallWatch::Instant> stall_limit(const CallOptions& how, int timeouts) {
+  if (!how.stall_timeout) return std::nullopt;
+  return std::chrono::steady_clock::now() + timeouts * std::min<std::chrono::milliseconds>(*how.stall_timeout, kLongestLimit);
 }
 
 /// Runs one call by the rules of the header: `send` makes one attempt on a connected endpoint.
 template <class Send>
 base::Result<> run(Connections& connections, const Options& options, CallOptions how, RetryRule rule,
                    const char* method, Send send) {
-  const auto deadline = deadline_of(how);
+  const auto deadline = deadline_of(how.timeout);
   unsigned renewals = 0;
   if (how.timeout && how.timeout->count() <= 0) return deadline_error();
   for (unsigned attempt = 0;; ++attempt) {
     ETCDPP_TRY(connections.authenticate(options, deadline));
-    const auto connected = connections.wait_connected(deadline);
+    const auto patience = deadline_of(how.connect_timeout);
+    const auto connected = connections.wait_connected(patience && (!deadline || *patience < *deadline) ? patience : deadline);
     if (!connected) {
       if (is_status(connected.error()))
         warn(options, connections.all[connections.preferred]->endpoint.address, method, attempt,
@@ -147,7 +156,7 @@ ETCDPP_CLIENT_CALL(role_revoke_permission, Auth, RoleRevokePermission, AuthRoleR
 #undef ETCDPP_CLIENT_CALL
 
 base::Result<std::string> Client::log_in(CallOptions how) {
-  ETCDPP_TRY(connections_->authenticate(options_, deadline_of(how)));
+  ETCDPP_TRY(connections_->authenticate(options_, deadline_of(how.timeout)));
   return connections_->token();
 }
 
@@ -171,17 +180,25 @@ base::Result<> Client::range_stream(const pb::RangeRequest& request,
 base::Result<> Client::snapshot(const std::function<base::Result<>(const pb::SnapshotResponse&)>& part, CallOptions how) {
   bool begun = false;
   base::Result<> taken;
+  constexpr int kTimeoutsForFirstPart = 5;
+  const auto first_part_due = stall_limit(how, kTimeoutsForFirstPart);
   const auto ended = run(*connections_, options_, how, RetryRule::kReadOnly, "/etcdserverpb.Maintenance/Snapshot",
                          [&](Connection& connection, grpc::ClientContext& context) {
+                           StallWatch watch(context);
+                           watch.allow_until(first_part_due);
                            auto reader = std::get<pb::Maintenance::Stub>(connection.stubs).Snapshot(&context, {});
                            pb::SnapshotResponse response;
                            while (taken && reader->Read(&response)) {
                              begun = true;
+                             watch.allow_until(std::nullopt);  // a slow disk of the caller is no stall of the member
                              taken = part(response);
+                             watch.allow_until(stall_limit(how, 1));
                            }
                            if (!taken) context.TryCancel();
                            const grpc::Status status = reader->Finish();
                            if (!taken) return grpc::Status::OK;
+                           if (!status.ok() && watch.stalled())
+                             return grpc::Status(grpc::StatusCode::DEADLINE_EXCEEDED, "the snapshot has stalled: " + connection.endpoint.address + " sends no data");
                            if (!status.ok() && begun) return grpc::Status(grpc::StatusCode::ABORTED, status.error_message());
                            return status;
                          });

@@ -41,6 +41,17 @@ Outcome<std::string> one_file(Session& session) {
 /// As in etcdctl.
 constexpr int kSaveFailed = kInterrupted;
 
+/// As in etcdctl, there is no limit unless a flag asks for one.
+client::CallOptions limits_of_save(const Session& session) {
+  client::CallOptions how = session.flags.changed("command-timeout") ? session.short_call() : client::CallOptions{};
+  const auto limit = [&session](const char* flag) { return std::chrono::ceil<std::chrono::milliseconds>(session.flags.duration(flag)); };
+  if (limit("stall-timeout").count() > 0) {
+    how.connect_timeout = limit("dial-timeout");
+    how.stall_timeout = limit("stall-timeout");
+  }
+  return how;
+}
+
 Outcome<> run_save(Session& session) {
   const auto path = one_file(session);
   if (!path) return std::unexpected(path.error());
@@ -62,7 +73,7 @@ Outcome<> run_save(Session& session) {
   };
   base::ProgressBar bar(clock, base::ProgressBar::standard_error());
   Interruption interruption;
-  const auto version = download_snapshot(**client, *path, session.flags.changed("command-timeout") ? session.short_call() : client::CallOptions{}, bar,
+  const auto version = download_snapshot(**client, *path, limits_of_save(session), bar,
                                          [&](const std::string& unfinished) {
                                            interruption.remove_at_signal(unfinished);
                                            log("created temporary db file", {{"path", unfinished}});
@@ -177,8 +188,12 @@ Command snapshot_commands() {
                     .group = nullptr,
                     .summary = "Saves a snapshot of one member in a file",
                     .arguments = "<file>",
+                    .details = "Saves a snapshot of one member in a file.\n\n"
+                               "As etcdctl does, it waits for the member for ever. --command-timeout limits the whole command, if it is given.\n"
+                               "--stall-timeout lets a snapshot take any time while data arrive. The member must then accept a connection within\n"
+                               "--dial-timeout. It reads its database once before it sends, so the first data may take five times as long.",
                     .examples = "$ etcdppctl snapshot save backup.db\n$ etcdppctl --endpoints 10.0.0.1:2379 snapshot save backup.db",
-                    .flags = {},
+                    .flags = {{"stall-timeout", 0, FlagKind::kDuration, "0s", "fail if the member sends nothing for this long (0 means never)"}},
                     .run = run_save,
                     .children = {},
                     .group_flags = {}},

@@ -51,6 +51,11 @@ struct CallOptions {
   /// zero or less, it fails at once.
   std::optional<std::chrono::milliseconds> timeout;
   bool require_leader = false;           ///< fail at once on a member that sees no leader
+  /// The time that one attempt waits for a connected endpoint. Without it, only `timeout` limits that.
+  std::optional<std::chrono::milliseconds> connect_timeout{};
+  /// Only for Client::snapshot(): the longest wait for the next part. The first one may take five times as long, because
+  /// a member reads its database once before it sends. Unlike `timeout`, this never ends a call that makes progress.
+  std::optional<std::chrono::milliseconds> stall_timeout{};
 };
 
 }  // namespace etcdpp::client
