@@ -17,7 +17,7 @@ etcdpp_add_library(inspect
     src/database/row_check.cc src/database/row_guess.cc src/database/row_text.cc src/database/salvage_command.cc src/database/source.cc
     src/database/spill.cc src/database/stats_command.cc src/database/verify_command.cc
     src/database/key_change.cc src/hot_prefixes.cc
-    src/database/excerpt.cc src/database/history_difference.cc src/log_ahead.cc src/database/lost_ranges.cc
+    src/database/excerpt.cc src/database/history_difference.cc src/log_ahead.cc src/log_rest.cc src/log_rest_text.cc src/running_member.cc src/database/lost_ranges.cc
     src/database/older_commit.cc src/database/one_commit.cc
     src/log/entries/request_parts.cc src/log/walk/effective_log.cc src/log/history/history_printer.cc
     src/log/history/inference.cc src/log/history/key_knowledge.cc src/log/history/logged_keys.cc

@@ -20,7 +20,7 @@ add_library(etcdpp_ctl STATIC
   reports/recover_histories.cc reports/recover_report.cc reports/recover_state.cc reports/restored_commands.cc
   reports/top_reading.cc
   session/cluster_survey.cc session/dry_run.cc session/etcdutl_log.cc session/printed_command.cc
-  session/record_format.cc session/session.cc
+  session/record_format.cc session/session.cc session/missing_writes.cc
   system/file_owner.cc system/interruption.cc system/live_screen.cc system/offline_failure.cc
   system/scratch_directory.cc
   text/go_text.cc text/message_json.cc text/shell_words.cc text/text_columns.cc text/zap_log.cc

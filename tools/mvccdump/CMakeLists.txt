@@ -1,6 +1,6 @@
 etcdpp_add_tool(mvccdump
-  SOURCES main.cc caveats.cc
-  DEPS etcdpp::inspect CLI11::CLI11)
+  SOURCES main.cc caveats.cc whole_state.cc
+  DEPS etcdpp::inspect etcdpp::recovery CLI11::CLI11)
 
 etcdpp_add_test(mvccdump_test
   SOURCES tool_test.cc

@@ -1,11 +1,15 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include <etcdpp/base/env.h>
+#include <etcdpp/base/progress_bar.h>
 #include <etcdpp/inspect/database/command.h>
+
+#include "whole_state.h"
 
 namespace etcdpp::mvccdump {
 
@@ -18,7 +22,21 @@ struct Caveat {
   bool is_damage = false;
 };
 
-/// Examines the databases that a command is about to read, and the logs beside them.
-std::vector<Caveat> find_caveats(base::Env& env, std::string_view command, const inspect::database::Options& options);
+/// The flags about the log of PATH.
+struct LogFlags {
+  std::string wal_dir;
+  bool database_only = false;
+};
+
+/// What a command is about to read.
+struct Subject {
+  /// If it is set, the command reads it instead of PATH.
+  std::optional<WholeState> whole;
+  std::vector<Caveat> caveats;
+};
+
+/// Examines the databases of a command, and their logs. For `export`, it applies the log to a copy if that is needed.
+Subject examine(base::Env& env, std::string_view command, const inspect::database::Options& options,
+                const LogFlags& log, base::ProgressBar& progress);
 
 }  // namespace etcdpp::mvccdump

@@ -29,7 +29,8 @@ using database::Exit;
 constexpr const char* kAbout =
     "Shows the contents of a database of etcdpp (LMDB) or etcd (bbolt). It takes no lock, and writes only the files that you\n"
     "name for salvage and export. You can use it on the directory of a running member: each answer is then that of one\n"
-    "commit. If the log beside a database has later writes, a note on standard error says so.";
+    "commit. If the log of a stopped member has later writes than its database, export applies them to a copy. In all other\n"
+    "cases, a note on standard error says what the answer may lack.";
 constexpr const char* kFooter = R"(PATH is a data directory of etcdpp or etcd, a database file in it, or a saved snapshot. It may also come before the
 command. A PATH without a command means `meta PATH`.
 
@@ -204,13 +205,14 @@ int conclude(const Attempt& ended) {
                   *done == Exit::kNoVerdict ? *done : Exit::kDamage);
 }
 
-int run(const Command& command, const database::Options& options, database::Format format, bool progress_always, base::StandardOutput& standard_output) {
+int run(const Command& command, database::Options options, const mvccdump::LogFlags& log, database::Format format, bool progress_always, base::StandardOutput& standard_output) {
   constexpr int kAttempts = 5;
   constexpr std::chrono::milliseconds kPause(200);
   const base::SystemClock clock;
   base::ProgressBar progress(clock, base::ProgressBar::standard_error(progress_always));
   // This comes first, so that every write that was acknowledged before the start is in the answer or in a caveat.
-  const std::vector<mvccdump::Caveat> caveats = mvccdump::find_caveats(base::posix_env(), command.name, options);
+  const mvccdump::Subject subject = mvccdump::examine(base::posix_env(), command.name, options, log, progress);
+  if (subject.whole) options.path = subject.whole->path;
   Attempt ended = attempt(command, options, format, progress, standard_output);
   for (int attempts = 1; ended.repeatable && attempts < kAttempts; ++attempts) {
     std::this_thread::sleep_for(kPause);
@@ -219,8 +221,8 @@ int run(const Command& command, const database::Options& options, database::Form
   if (ended.output_closed) return ended.done && *ended.done == Exit::kDamage ? static_cast<int>(Exit::kDamage) : 0;
   int code = conclude(ended);
   // Later writes do not change the answer about a revision that the database has.
-  if (ended.done && options.revision > 0) return code;
-  for (const mvccdump::Caveat& caveat : caveats) code = complain(caveat.text, caveat.is_damage ? Exit::kDamage : static_cast<Exit>(code));
+  if (ended.done && options.revision > 0 && !subject.whole) return code;
+  for (const mvccdump::Caveat& caveat : subject.caveats) code = complain(caveat.text, caveat.is_damage ? Exit::kDamage : static_cast<Exit>(code));
   return code;
 }
 
@@ -239,6 +241,7 @@ int parse_and_run(int argc, char** argv, base::StandardOutput& standard_output) 
   database::Options options;
   std::string output = "table", bucket, only_key, shell;
   bool progress = false;
+  mvccdump::LogFlags log;
   std::vector<std::pair<CLI::App*, const Command*>> subs;
   for (const Command& command : kCommands) {
     CLI::App* sub = app.add_subcommand(command.name, command.about);
@@ -249,6 +252,8 @@ int parse_and_run(int argc, char** argv, base::StandardOutput& standard_output) 
       sub->add_option("-o,--output", output, "table, or json with one object per line")->check(CLI::IsMember({"table", "json"}));
     sub->add_flag("--progress", progress, "show a progress bar even if standard error is not a terminal");
     sub->add_option("PATH", options.path, "data directory, database file or saved snapshot")->required();
+    sub->add_option("--wal-dir", log.wal_dir, "directory of the log of PATH, if it is not in the data directory");
+    if (command.run == database::export_command) sub->add_flag("--database-only", log.database_only, "do not apply the later writes of the log to a copy");
     add_flags(*sub, command.name, options, bucket, only_key);
     subs.emplace_back(sub, &command);
   }
@@ -283,7 +288,7 @@ int parse_and_run(int argc, char** argv, base::StandardOutput& standard_output) 
     if (!options.key.empty() && !base::posix_env().exists(options.path) && base::posix_env().exists(options.key)) std::swap(options.path, options.key);
     const auto format = output == "json" ? database::Format::kJson : output == "yaml" ? database::Format::kYaml : database::Format::kTable;
     if (const std::string conflict = conflict_in(*sub, options, format); !conflict.empty()) return complain(conflict, Exit::kCannot);
-    return run(*command, options, format, progress, standard_output);
+    return run(*command, options, log, format, progress, standard_output);
   }
   return static_cast<int>(Exit::kCannot);
 }

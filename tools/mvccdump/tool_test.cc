@@ -68,7 +68,7 @@ TEST_CASE("mvccdump: words, order of words and exit codes") {
   bytes[bytes.find("k3999")] ^= 1;
   spill_bytes(path + "/damaged", bytes);
   CHECK(bash("mvccdump verify " + path + "/damaged").code == 1);
-  CHECK(bash("mvccdump ls " + path + "/damaged 2>&1 >/dev/null").output == "mvccdump: rows with a wrong checksum: 1, rows that cannot be decoded: 0; `mvccdump verify` lists them\n");
+  CHECK(bash("mvccdump ls " + path + "/damaged 2>&1 >/dev/null").output.starts_with("mvccdump: rows with a wrong checksum: 1, rows that cannot be decoded: 0; `mvccdump verify` lists them\n"));
   const Ended salvage = bash("mvccdump salvage " + path + "/damaged " + path + "/rescued");
   CHECK(salvage.code == 1);
   CHECK(bash("mvccdump ls " + path + "/rescued | wc -l").output == "3998\n");

@@ -1,4 +1,4 @@
-add_library(etcdpp_waldump STATIC flags.cc running_member.cc terminal.cc)
+add_library(etcdpp_waldump STATIC flags.cc terminal.cc)
 target_include_directories(etcdpp_waldump PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(etcdpp_waldump PUBLIC etcdpp::inspect PRIVATE etcdpp_options CLI11::CLI11)
 

@@ -10,9 +10,9 @@
 #include <etcdpp/base/standard_files.h>
 #include <etcdpp/base/standard_output.h>
 #include <etcdpp/inspect/log/dump.h>
+#include <etcdpp/inspect/running_member.h>
 
 #include "flags.h"
-#include "running_member.h"
 #include "terminal.h"
 
 namespace {
@@ -63,7 +63,7 @@ int run(int argc, char** argv, base::StandardOutput& output) {
   inspect::log::DumpHooks hooks;
   hooks.progress = [&](std::uint64_t done, std::uint64_t total) { bar.set(done, total); };
   hooks.settle = [](const std::string& path) {
-    if (!waldump::held_by_a_process(path)) return false;
+    if (!inspect::held_by_a_process(path)) return false;
     std::this_thread::sleep_for(kSettle);
     return true;
   };

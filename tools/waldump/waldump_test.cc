@@ -13,10 +13,10 @@
 
 #include <doctest/doctest.h>
 #include <etcdpp/base/random.h>
+#include <etcdpp/inspect/running_member.h>
 #include <etcdpp/wal/wal.h>
 
 #include "flags.h"
-#include "running_member.h"
 
 using namespace etcdpp;
 
@@ -195,13 +195,13 @@ TEST_CASE("waldump: salvage removes nothing, and writes nothing into the log") {
 
 TEST_CASE("waldump: whether a member holds a segment is seen without taking its lock") {
   const Log log;
-  CHECK(!waldump::held_by_a_process(log.segment()));
+  CHECK(!inspect::held_by_a_process(log.segment()));
   auto opened = wal::Wal::open(base::posix_env(), log.wal_directory(), {});
   REQUIRE(opened);
-  CHECK(waldump::held_by_a_process(log.segment()));
+  CHECK(inspect::held_by_a_process(log.segment()));
   CHECK(run("--verify " + log.directory()).code == 0);
   opened->wal.reset();
-  CHECK(!waldump::held_by_a_process(log.segment()));
+  CHECK(!inspect::held_by_a_process(log.segment()));
 }
 
 TEST_CASE("waldump: every flag is completed by every shell") {

@@ -6,7 +6,7 @@
 
 #include <etcdpp/inspect/database/files.h>
 #include <etcdpp/inspect/database/lost_commit.h>
-#include <etcdpp/inspect/log_ahead.h>
+#include <etcdpp/inspect/log_rest.h>
 
 namespace etcdpp::console {
 
@@ -44,18 +44,18 @@ std::vector<Json> caveats_of_file(base::Env& env, const std::string& path, const
   if (const auto lost = inspect::database::find_lost_commit(env, file.source->path()))
     caveats.push_back(finding("This may be an old state: " + lost->problem.where + " " + lost->problem.what + ".",
                               {verify_command_for(path)}));
-  if (const auto ahead = inspect::database::find_log_ahead(env, path).value_or(std::nullopt))
-    caveats.push_back(finding("The last writes are missing here: the database ends at entry " +
-                                  std::to_string(ahead->database_index) + ", but its log goes on to entry " +
-                                  std::to_string(ahead->log_index) +
-                                  ". If the member is stopped, this command applies them to a copy.",
-                              {base::ShellCommand("etcdppctl")
-                                   .word("recover")
-                                   .path(ahead->data_directory)
-                                   .flag("--bump-revision", "0")
-                                   .flag("--output", "recovered")
-                                   .text()}));
   return caveats;
+}
+
+void add_missing_writes(base::Env& env, const std::string& path, std::vector<Json>& caveats) {
+  const auto rest = inspect::database::find_log_rest(env, path);
+  if (!rest || rest->shortfall().empty()) return;
+  const std::string text = "The last writes may be missing here: " + rest->shortfall() + ".";
+  if (const auto remedy = rest->remedy(env))
+    caveats.push_back(
+        finding(text + " If the member is stopped, this command applies the log to a copy.", {remedy->command}));
+  else
+    caveats.push_back(finding(text, {}));
 }
 
 }  // namespace
@@ -69,6 +69,7 @@ base::Result<KeyStore> KeyStore::of_file(base::Env& env, const Subject& subject,
   if (file) {
     KeyStore store(subject, path, std::move(*file));
     store.caveats_ = caveats_of_file(env, path, store.file_);
+    add_missing_writes(env, path, store.caveats_);
     return store;
   }
   if (inspect::database::is_overtaken(file.error())) return file.error();
@@ -82,6 +83,7 @@ base::Result<KeyStore> KeyStore::of_file(base::Env& env, const Subject& subject,
   store.caveats_.push_back(
       finding("The database is damaged, so these are the keys that can be rescued. Some may be missing or old.",
               {base::ShellCommand("mvccdump").word("salvage").path(path).path("rescued.db").text()}));
+  add_missing_writes(env, path, store.caveats_);
   return store;
 }
 

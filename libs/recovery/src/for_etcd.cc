@@ -9,6 +9,8 @@
 #include <etcdpp/exchange/import.h>
 #include <etcdpp/inspect/database/files.h>
 #include <etcdpp/inspect/database/source.h>
+#include <etcdpp/inspect/log_rest.h>
+#include <etcdpp/recovery/apply_rest.h>
 #include <etcdpp/recovery/errc.h>
 #include <etcdpp/wal/has_entry.h>
 #include <etcdpp/wal/layout.h>
@@ -21,12 +23,18 @@ namespace etcdpp::recovery {
 namespace {
 
 using inspect::database::FileState;
+using inspect::database::LogRest;
 
 /// What `member/snap/db` is, beside the database of etcdpp.
-enum class Rival { kNone, kEmpty, kSame };
+enum class Rival { kNone, kEmpty, kSame, kCaughtUp };
+
+/// The last entry that the database for etcd gets. The member goes on with its cluster, so the entry must be committed.
+raft::Index last_to_apply(const LogRest& rest) {
+  return rest.doubt.empty() && rest.writes_up_to(rest.committed_index) > 0 ? rest.committed_index : rest.database_index;
+}
 
 /// The error says which of two databases counts.
-base::Result<Rival> look_at_rival(base::Env& env, const std::string& data_dir, const std::string& log, const FileState& ours, base::ProgressBar& progress) {
+base::Result<Rival> look_at_rival(base::Env& env, const std::string& data_dir, const LogRest& rest, const FileState& ours, base::ProgressBar& progress) {
   const std::string theirs = wal::snap_directory(data_dir) + "/db";
   if (!env.exists(theirs)) return Rival::kNone;
   ETCDPP_ASSIGN(const auto file, env.open(theirs, base::OpenMode::kReadOnly));
@@ -41,10 +49,13 @@ base::Result<Rival> look_at_rival(base::Env& env, const std::string& data_dir, c
   if (!other || !other->damage.empty())
     return base::Error(Errc::kExists, "there is also " + theirs + ", which cannot be read (" + (other ? other->damage : other.error().message()) + "). " + keep_ours);
   if (other->consistent_index == ours.consistent_index && other->term == ours.term && other->revision == ours.revision) return Rival::kSame;
+  // An interrupted conversion leaves this. An etcd that has run alone has begun a new term.
+  if (const raft::Index last = last_to_apply(rest); last > ours.consistent_index && other->consistent_index == last && other->term == ours.term && other->revision >= ours.revision)
+    return Rival::kCaughtUp;
   const auto position = [](const FileState& state) { return "entry " + std::to_string(state.consistent_index) + " and revision " + std::to_string(state.revision); };
   const std::string both = "there is also " + theirs + ", with another index: it has " + position(*other) + ", and the database of etcdpp has " + position(ours) + ". ";
   // An etcd that was not told where the log is has begun a cluster of its own.
-  if (other->consistent_index > ours.consistent_index && other->revision >= ours.revision && wal::has_entry(env, log, other->consistent_index, other->term))
+  if (other->consistent_index > ours.consistent_index && other->revision >= ours.revision && wal::has_entry(env, rest.log_directory, other->consistent_index, other->term))
     return base::Error(Errc::kExists, both + "etcd has continued this member's log, so its database is the newer one. Run " + away(backend::database_path(data_dir)) + ", and start etcd");
   return base::Error(Errc::kExists, both + "etcd has not continued this member's log, so its database lacks data. " + keep_ours);
 }
@@ -60,19 +71,39 @@ base::Result<> rename_aside(base::Env& env, const std::string& from, const std::
   return env.sync_directory(base::parent_directory(to));
 }
 
-base::Result<std::string> version_in(inspect::database::Source& source) {
+base::Result<std::string> version_in(base::Env& env, const std::string& path) {
+  ETCDPP_ASSIGN(const auto source, inspect::database::open_source(env, path));
   std::string version;
-  ETCDPP_TRY(source.scan(backend::Bucket::kMeta, [&](const inspect::database::Row& row) -> base::Result<> {
+  ETCDPP_TRY(source->scan(backend::Bucket::kMeta, [&](const inspect::database::Row& row) -> base::Result<> {
     if (row.key == backend::meta_key::kStorageVersion) version = row.value;
     return {};
   }));
   if (!version.empty()) return version;
   // A database of version 3.5 does not name its version.
-  ETCDPP_TRY(source.scan(backend::Bucket::kCluster, [&](const inspect::database::Row& row) -> base::Result<> {
+  ETCDPP_TRY(source->scan(backend::Bucket::kCluster, [&](const inspect::database::Row& row) -> base::Result<> {
     if (row.key == "clusterVersion" && row.value == "3.5.0") version = row.value;
     return {};
   }));
   return version;
+}
+
+base::Result<> write_caught_up(base::Env& env, const LogRest& rest, const std::string& to, base::ProgressBar& progress) {
+  ETCDPP_ASSIGN(const auto scratch, base::TemporaryDirectory::create(env, to, ".work"));
+  ETCDPP_ASSIGN(const std::string copy, apply_rest(env, rest, last_to_apply(rest), scratch.path(), progress));
+  return inspect::database::export_file(env, copy, to, false, progress);
+}
+
+/// Returns the last entry of the new database. A disk without room for the working copy must not close the way back, so
+/// a failure to apply the log only becomes a doubt.
+base::Result<raft::Index> write_database(base::Env& env, LogRest& rest, const std::string& to, base::ProgressBar& progress) {
+  ETCDPP_TRY(env.make_directories(base::parent_directory(to)));
+  if (const raft::Index last = last_to_apply(rest); last > rest.database_index) {
+    const base::Result<> written = write_caught_up(env, rest, to, progress);
+    if (written) return last;
+    rest.doubt = "the log could not be applied to a copy (" + written.error().message() + ")";
+  }
+  ETCDPP_TRY(inspect::database::export_file(env, rest.file, to, false, progress));
+  return rest.database_index;
 }
 
 }  // namespace
@@ -88,23 +119,23 @@ base::Result<ConvertedForEtcd> convert_for_etcd(base::Env& env, const std::strin
   if (state.in_use) return base::Error(Errc::kRunning, "a process writes to " + from + "; stop it first");
   if (!state.damage.empty()) return base::Error(Errc::kDamaged, from + ": " + state.damage + "; " + exchange::advice_on_damage(from));
   if (state.consistent_index == 0) return base::Error(Errc::kNoData, from + " is empty: this member has never applied an entry");
+  std::optional<LogRest> rest = inspect::database::find_log_rest(env, from, log, true);
+  if (!rest) return base::Error(Errc::kNoData, from + " has changed while it was read");
   ConvertedForEtcd converted{.member_id = state.member_id.value_or(0),
                              .cluster_id = state.cluster_id.value_or(0),
-                             .consistent_index = state.consistent_index,
                              .kept = unused_name(env, own + ".kept-" + base::hex(state.consistent_index))};
-  {
-    ETCDPP_ASSIGN(const auto source, inspect::database::open_source(env, from));
-    ETCDPP_ASSIGN(converted.storage_version, version_in(*source));
-  }
-  ETCDPP_ASSIGN(const Rival rival, look_at_rival(env, data_dir, log, state, progress));
+  ETCDPP_ASSIGN(const Rival rival, look_at_rival(env, data_dir, *rest, state, progress));
+  converted.consistent_index = rival == Rival::kSame ? state.consistent_index : last_to_apply(*rest);
   if (rival == Rival::kEmpty) converted.empty_database = unused_name(env, theirs + ".empty");
-  if (dry_run) return converted;
-  if (rival == Rival::kEmpty) ETCDPP_TRY(rename_aside(env, theirs, converted.empty_database));
-  if (rival != Rival::kSame) {
-    ETCDPP_TRY(env.make_directories(wal::snap_directory(data_dir)));
-    ETCDPP_TRY(inspect::database::export_file(env, from, theirs, false, progress));
+  if (!dry_run && rival == Rival::kEmpty) ETCDPP_TRY(rename_aside(env, theirs, converted.empty_database));
+  if (!dry_run && (rival == Rival::kNone || rival == Rival::kEmpty)) {
+    ETCDPP_ASSIGN(converted.consistent_index, write_database(env, *rest, theirs, progress));
   }
-  ETCDPP_TRY(rename_aside(env, own, converted.kept));
+  converted.applied_writes = rest->writes_up_to(converted.consistent_index);
+  converted.shortfall = rest->shortfall(converted.consistent_index);
+  // The log may have changed the version.
+  ETCDPP_ASSIGN(converted.storage_version, version_in(env, dry_run ? from : theirs));
+  if (!dry_run) ETCDPP_TRY(rename_aside(env, own, converted.kept));
   return converted;
 }
 

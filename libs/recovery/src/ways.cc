@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <etcdpp/inspect/log_rest.h>
 #include <etcdpp/recovery/lineage.h>
 
 #include "chain.h"
@@ -60,6 +61,20 @@ std::vector<Way> find_ways(const std::vector<MemberFiles>& members) {
   }
   std::ranges::stable_sort(ways, {}, [](const Way& way) { return way.begin.index; });
   return ways;
+}
+
+std::vector<std::string> doubts_about_last_writes(base::Env& env, const std::vector<MemberFiles>& members) {
+  raft::Index reached = 0;
+  for (const Way& way : find_ways(members)) reached = std::max(reached, way.end());
+  const bool has_log = std::ranges::any_of(members, [](const MemberFiles& files) { return files.log.has_value(); });
+  std::vector<std::string> doubts;
+  for (const MemberFiles& files : members) {
+    const DatabaseFacts* const database = files.newest_database();
+    const auto rest = database ? inspect::database::find_log_rest(env, database->path) : std::nullopt;
+    if (!rest || rest->shortfall().empty() || (has_log && rest->log_index <= reached)) continue;
+    doubts.push_back("The last writes may be missing: " + rest->shortfall() + "." + (files.log ? "" : " Name the directory of the log as well."));
+  }
+  return doubts;
 }
 
 }  // namespace etcdpp::recovery

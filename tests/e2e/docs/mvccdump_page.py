@@ -71,10 +71,10 @@ def the_page_is_right():
 
 def printed_commands_include_the_log():
     succeeds("""cp -r crashed.etcd "it's here" """)
-    text = succeeds("""mvccdump export --bbolt 'my shop.db' --prefix /shop/ "it's here" """)
-    for command in re.findall(r"^  (\S.*)", text, re.MULTILINE):
-        check("its own result needs no note", "acknowledged writes: the database" not in succeeds(command))
-    exported = succeeds("mvccdump export 'my shop.db.complete'")
+    text = succeeds("""mvccdump ls "it's here" """)
+    succeeds(re.search(r"^  (\S.*)", text, re.MULTILINE)[1])
+    exported = succeeds("mvccdump export --prefix /shop/ recovered/default.etcd")
+    check("its result needs no note", "mvccdump:" not in exported, exported)
     check_equal("the keys", re.findall(r'"key":"([^"]*)"', exported), ["/shop/apples", "/shop/pears"])
     for words in ("ls crashed.etcd", "get crashed.etcd/member/etcdpp/data.lmdb /shop/pears", "ls --rev 6 crashed.etcd"):
         check(f"{words} names the log", "etcdppctl recover crashed.etcd " in shell(f"mvccdump {words}")[1])

@@ -65,6 +65,8 @@ VALUES = {
 COMPANY = [(), ("--output", "yaml"), ("--hex",)]
 # The bar appears only after half a second; progress_bar_test.cc has it.
 NEEDS_TIME = {"--progress"}
+# In mvccdump, these need a log that is ahead of its database; killed_member.py has one.
+NEEDS_A_CRASH = {"--wal-dir", "--database-only"}
 # Flags that ask for what a command does anyway.
 ALWAYS_SO = {("export", "--bbolt", "--show-secrets")}
 # Names that an unfinished "out" has, or has had in some release.
@@ -248,7 +250,10 @@ def main():
                 kills(lines[0])
             for flag in flags:
                 count += 1
-                if flag[0] in NEEDS_TIME or (*name, flag[0]) in ALWAYS_SO:
+                if flag[0] in NEEDS_A_CRASH and name[0] != "waldump":
+                    accepted = outcome(*lines[0], *forms(*flag)[0])[0]
+                    check_equal(f"{name} accepts {flag[0]}", accepted, outcome(*lines[0])[0])
+                elif flag[0] in NEEDS_TIME or (*name, flag[0]) in ALWAYS_SO:
                     check_equal(f"{name} accepts {flag[0]}", outcome(*lines[0], flag[0])[0], outcome(*lines[0])[0])
                 else:
                     check(f"{name} obeys or refuses {flag[0]}", is_obeyed_or_refused(lines, flag))

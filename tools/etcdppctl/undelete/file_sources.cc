@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <bit>
+#include <iterator>
 #include <memory>
 #include <ranges>
 #include <tuple>
@@ -7,6 +8,7 @@
 
 #include <etcdpp/inspect/database/files.h>
 #include <etcdpp/inspect/database/source.h>
+#include <etcdpp/inspect/log_rest.h>
 #include <etcdpp/mvcc/commit_observer.h>
 #include <etcdpp/mvcc/compaction.h>
 #include <etcdpp/mvcc/revision.h>
@@ -83,6 +85,8 @@ base::Result<Reading> read_database(const std::string& path, const Workplace& pl
                              "). Keys may be missing or have older values, and keys that were deleted long ago may "
                              "be among these.");
   }
+  if (const auto rest = database::find_log_rest(place.env, path); rest && !rest->shortfall().empty())
+    reading.doubts.push_back("The last writes may be missing: " + rest->shortfall() + ".");
   ETCDPP_ASSIGN(reading.span, read_rows(sound, place, past));
   return reading;
 }
@@ -144,6 +148,12 @@ base::Result<std::vector<Source>> way_sources(const std::vector<std::string>& pa
   recovery::PastStates states(place.env, place.clock, *history, place.scratch, place.progress);
   ETCDPP_ASSIGN(std::vector<std::string> doubts, states.check_snapshots());
   for (std::string& doubt : recovery::doubts_about_history(history->members)) doubts.push_back(std::move(doubt));
+  std::ranges::move(recovery::doubts_about_last_writes(place.env, history->members), std::back_inserter(doubts));
+  for (const recovery::MemberFiles& files : history->members) {
+    if (files.log && !files.log->damage.empty())
+      doubts.push_back("The log in " + files.directory + " is damaged, so writes may be missing: " + files.log->damage +
+                       ".");
+  }
   std::vector<Source> sources;
   for (recovery::Way& way : ways_to_try(recovery::find_ways(history->members), wish)) {
     sources.emplace_back([history, way = std::move(way), place, doubts](Past& past) -> base::Result<Reading> {

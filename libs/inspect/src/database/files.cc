@@ -32,9 +32,18 @@ std::optional<MemberRow> read_member(const Row& row) {
   return member;
 }
 
-base::Result<> read_rows(Source& source, FileState& state) {
+/// Returns false if the row of the index is damaged.
+base::Result<bool> read_position(Source& source, FileState& state) {
+  if (const auto facts = source.facts()) {
+    state.cluster_id = facts->cluster_id;
+    state.member_id = facts->member_id;
+  }
+  bool has_sound_index = true;
   ETCDPP_TRY(source.scan(Bucket::kMeta, [&](const Row& row) -> base::Result<> {
-    if (row.value.size() != 8 || !row.intact) return {};
+    if (row.value.size() != 8 || !row.intact) {
+      has_sound_index = has_sound_index && row.key != backend::meta_key::kConsistentIndex;
+      return {};
+    }
     if (row.key == backend::meta_key::kConsistentIndex) state.consistent_index = base::get_be64(row.value.data());
     if (row.key == backend::meta_key::kTerm) state.term = base::get_be64(row.value.data());
     return {};
@@ -43,6 +52,11 @@ base::Result<> read_rows(Source& source, FileState& state) {
     if (auto member = read_member(row)) state.members.push_back(*std::move(member));
     return {};
   }));
+  return has_sound_index;
+}
+
+base::Result<> read_rows(Source& source, FileState& state) {
+  ETCDPP_TRY(read_position(source, state));
   ETCDPP_ASSIGN(const CompactionMarks marks, read_compaction_marks(source));
   state.revision = std::max(std::int64_t{1}, marks.in_force());
   return source.scan(Bucket::kKey, [&](const Row& row) -> base::Result<> {
@@ -65,11 +79,16 @@ base::Result<FileState> state_of_file(base::Env& env, const std::string& path, b
     if (state.damage == lost->problem.where + ": " + lost->problem.what) state.damage.clear();
   const auto source = open_moving_source(env, file);
   if (!source) return state;
-  if (const auto facts = (*source)->facts()) {
-    state.cluster_id = facts->cluster_id;
-    state.member_id = facts->member_id;
-  }
   if (const auto read = read_rows(**source, state); !read && state.damage.empty()) return read.error();
+  return state;
+}
+
+base::Result<FileState> position_of_file(base::Env& env, const std::string& path) {
+  ETCDPP_ASSIGN(const std::string file, find_database(env, path));
+  ETCDPP_ASSIGN(const auto source, open_moving_source(env, file));
+  FileState state;
+  ETCDPP_ASSIGN(const bool has_sound_index, read_position(*source, state));
+  if (!has_sound_index) return base::Error(std::make_error_code(std::errc::io_error), file + ": the row of the index is damaged");
   return state;
 }
 

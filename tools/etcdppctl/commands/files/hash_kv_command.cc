@@ -4,6 +4,7 @@
 #include <etcdpp/mvcc/errc.h>
 
 #include "file_commands.h"
+#include "session/missing_writes.h"
 #include "session/session.h"
 
 namespace etcdpp::ctl {
@@ -17,6 +18,8 @@ Outcome<> run_hash_kv(Session& session) {
   base::ProgressBar bar(clock, base::ProgressBar::standard_error());
   const auto hash = inspect::database::hash_of_file(base::posix_env(), arguments.front(), session.flags.integer("rev"), bar);
   bar.clear();
+  // Later writes do not change the hash of a revision that the file has.
+  if (hash ? session.flags.integer("rev") <= 0 : hash.error().code == mvcc::Errc::kFutureRevision) warn_of_missing_writes(session, arguments.front());
   if (hash) return session.printer->file_hash(*hash);
   const base::Error& error = hash.error();
   // For these two, only etcdutl's own words.

@@ -7,6 +7,7 @@
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/logger.h>
 #include <etcdpp/base/progress_bar.h>
+#include <etcdpp/base/shell_command.h>
 #include <etcdpp/datadir/offline_takeover.h>
 #include <etcdpp/recovery/for_etcd.h>
 #include <etcdpp/recovery/storage_version.h>
@@ -127,6 +128,16 @@ Outcome<> from_etcd(Session& session, const std::string& data_dir, base::Progres
   return {};
 }
 
+/// etcd finds the rest in the log, or gets it from its cluster. Only if it goes on alone does it drop what it does not know to be committed.
+void warn_of_shortfall(Session& session, const std::string& data_dir, const std::string& shortfall) {
+  base::ShellCommand save("mvccdump");
+  save.word("export").flag("--bbolt", "complete.db").word("--snapshot");
+  if (const std::string& wal_dir = session.flags.text("wal-dir"); !wal_dir.empty()) save.flag("--wal-dir", wal_dir);
+  session.io.err << "Warning: member/snap/db may lack acknowledged writes: " << shortfall << ".\n"
+                 << "etcd applies what its log has, and gets the rest from its cluster. But --force-new-cluster and copies of the file may lose them.\n"
+                 << "For a new cluster, this command saves a snapshot with all that the log has:\n  " << save.path(data_dir).text() << '\n';
+}
+
 Outcome<> to_etcd(Session& session, const std::string& data_dir, base::ProgressBar& bar) {
   const bool dry_run = session.flags.boolean("dry-run");
   // A directory that cannot be read is an error, and so is a misspelled one.
@@ -144,6 +155,10 @@ Outcome<> to_etcd(Session& session, const std::string& data_dir, base::ProgressB
   if (!converted->empty_database.empty())
     out << "An etcd that was started on this directory has failed, and left an empty database. It " << (dry_run ? "would be" : "is") << " set aside as "
         << readable_message(converted->empty_database) << ".\n";
+  if (converted->applied_writes > 0)
+    out << "The log was ahead of the database, as after a crash. The new database " << (dry_run ? "would have" : "has") << " its committed writes too ("
+        << converted->applied_writes << ").\n";
+  if (!converted->shortfall.empty()) warn_of_shortfall(session, data_dir, converted->shortfall);
   if (dry_run) {
     out << "This would write the database of " << member << " in etcd's format, and keep that of etcdpp as " << base::printable(converted->kept)
         << ". Everything can be read.\nNothing was changed (--dry-run).\n";
@@ -187,7 +202,8 @@ Command migrate_command() {
           .details = "Prepares the data directory of a stopped member for the other server, or for another version of etcd. The member keeps its ids,\n"
                      "its log and all data.\n\n"
                      "--from-etcd does what etcdppd does at its first start on a directory of etcd. --to-etcd is the way back. The old database stays\n"
-                     "in its place until the new one is complete, and is then kept under another name, so the disk needs room for both.\n\n"
+                     "in its place until the new one is complete, and is then kept under another name, so the disk needs room for both.\n"
+                     "After a crash, --to-etcd also applies the committed writes that only the log has, and warns of any others.\n\n"
                      "--data-dir and --target-version are those of etcdutl, for directories of etcd. They set the storage version, so that an older\n"
                      "or a newer etcd starts.",
           .examples = "$ etcdppctl migrate --from-etcd /var/lib/etcd --dry-run\n"

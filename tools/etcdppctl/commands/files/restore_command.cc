@@ -88,6 +88,7 @@ base::Result<PastReport> find_state(const PastWish& wish, const recovery::Restor
   recovery::PastStates states(env, options.clock, report.history, scratch, progress);
   ETCDPP_ASSIGN(report.doubts, states.check_snapshots());
   for (std::string& doubt : recovery::doubts_about_history(report.history.members)) report.doubts.push_back(std::move(doubt));
+  for (std::string& doubt : recovery::doubts_about_last_writes(env, report.history.members)) report.doubts.push_back(std::move(doubt));
   if (wish.names_a_state()) {
     ETCDPP_ASSIGN(const recovery::PastTarget target, target_at(wish, report.history.times));
     ETCDPP_ASSIGN(report.point, states.make(target, options.snapshot));

@@ -16,6 +16,7 @@
 #include "reports/restored_commands.h"
 #include "restore_flags.h"
 #include "session/etcdutl_log.h"
+#include "session/missing_writes.h"
 #include "session/session.h"
 #include "system/interruption.h"
 #include "system/offline_failure.h"
@@ -109,6 +110,7 @@ Outcome<> run_status(Session& session) {
   if (!facts) return failed_with_snapshot(session, facts.error(), *path);
   // As in etcdutl, this is not a failure.
   if (const auto hash = (*file)->check_hash(); !hash) session.io.err << "Warning: " << readable_message(hash.error().message()) << '\n';
+  warn_of_missing_writes(session, *path);
   return session.printer->snapshot(*facts);
 }
 
@@ -161,6 +163,8 @@ Outcome<> run_restore(Session& session) {
   base::ShellCommand same_state(session.program);
   same_state.word("snapshot").word("restore").path(*path);
   if (options->skip_hash_check) same_state.word("--skip-hash-check");
+  if (!warn_of_missing_writes(session, *path) && options->skip_hash_check && !as_etcdutl)
+    session.io.err << "If this file is a copy of a member's database, it lacks the last writes, which only its log had.\n";
   session.io.err << restored_text(*options, *restored, commands_after_restore(*options, *restored, same_state));
   return {};
 }

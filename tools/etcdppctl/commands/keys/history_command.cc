@@ -9,6 +9,7 @@
 #include "cli/kv_requests.h"
 #include "key_commands.h"
 #include "probes/past_changes.h"
+#include "session/missing_writes.h"
 #include "session/record_format.h"
 #include "session/session.h"
 #include "text/go_text.h"
@@ -35,6 +36,7 @@ Outcome<> show_from_file(const Session& session, database::Printer& printer, con
   options.full = flags.boolean("full");
   options.secrets = flags.boolean("show-secrets") ? kubernetes::Secrets::kShown : kubernetes::Secrets::kStarred;
   database::Context context{.env = base::posix_env(), .printer = printer, .progress = bar, .options = options};
+  warn_of_missing_writes(session, options.path);
   const auto exit = database::history_command(context);
   bar.clear();
   if (!exit) return fail(kError, base::printable(exit.error().message()));

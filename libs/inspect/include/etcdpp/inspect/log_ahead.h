@@ -9,8 +9,7 @@
 
 namespace etcdpp::inspect::database {
 
-/// What the log of a data directory has beyond its database. A member acknowledges a write when the log has it, and
-/// commits it to the database a moment later. After a crash, the database therefore lacks the last writes.
+/// What the log of a data directory has beyond its database. Deprecated: log_rest.h tells more.
 struct LogAhead {
   std::string data_directory;
   /// The last entry that the database has applied.
@@ -22,8 +21,7 @@ struct LogAhead {
 };
 
 /// Compares a database with the log in `member/wal` beside it. `path` is as for open_source(). There is no result if
-/// the log is not ahead, if there is no log, or if the index of the database cannot be read. It reads only the segments
-/// that may have later entries, and takes no lock. Threads: one. Errors: those of reading the log.
+/// the log is not ahead, or if it or the index of the database cannot be read. Threads: one.
 base::Result<std::optional<LogAhead>> find_log_ahead(base::Env& env, const std::string& path);
 
 }  // namespace etcdpp::inspect::database

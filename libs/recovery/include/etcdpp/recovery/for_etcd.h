@@ -19,14 +19,19 @@ struct ConvertedForEtcd {
   std::string kept{};
   /// An etcd that was started on the directory by mistake has left an empty database. This is where it is now, or would be.
   std::string empty_database{};
+  /// The number of writes that only the log had, and that the new database has as well.
+  std::uint64_t applied_writes = 0;
+  /// What the new database may still lack, as a clause that is safe for a terminal. Empty if it has all writes of the log.
+  std::string shortfall{};
 };
 
 /// Turns the data directory of a stopped member of etcdpp into one for etcd, which continues as the same member on the same log
 /// (`etcdppctl migrate --to-etcd`). It is the way back from a takeover.
 ///
-/// First, the database is written to `member/snap/db`. Until that file is complete and durable, the directory still belongs to etcdpp.
-/// Second, the folder `member/etcdpp` is renamed to `member/etcdpp.kept-<index>`. After a crash between the two steps, either server can
-/// start, and the next call does only the second step. If the folder is a mount point, the database in it is renamed instead.
+/// First, the database is written to `member/snap/db`, with the committed entries that only the log has. (If those cannot be applied,
+/// the result says so; etcd applies them at its start.) Until that file is complete and durable, the directory still belongs to etcdpp.
+/// Second, the folder `member/etcdpp` is renamed to `member/etcdpp.kept-<index>`. After a crash between the two steps, etcd can start,
+/// and the next call does only the second step. If the folder is a mount point, the database in it is renamed instead.
 /// With `dry_run`, everything is read, and nothing is written.
 ///
 /// `wal_dir` is empty if the log is in the data directory. Threads: one. Errors: kRunning, kDamaged, kExists if there is a database of etcd with other data (the message says which one to keep),

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include <etcdpp/recovery/choice.h>
@@ -28,5 +29,9 @@ struct Way {
 /// used only if a member knew it to be committed. A database is not continued with the log of another history (lineage.h).
 /// Damaged databases, and those of a diverged member, are left out.
 std::vector<Way> find_ways(const std::vector<MemberFiles>& members);
+
+/// A sentence for each database of a member that may lack writes which no way reaches: its log is not among the files, or does
+/// not continue it. This reads the ends of the logs.
+std::vector<std::string> doubts_about_last_writes(base::Env& env, const std::vector<MemberFiles>& members);
 
 }  // namespace etcdpp::recovery
