@@ -148,7 +148,8 @@ def purge(directory):
         return False
     crc, frames = 1, []
     for record in [*log[:2], *states[-1:], *log[cut:]]:
-        crc = crc32c(crc, record.data)
+        if record.type != CRC:
+            crc = crc32c(crc, record.data)
         body = bytes([8, record.type, 16]) + encode_varint(crc)
         if record.type != CRC:
             body += b"\x1a" + encode_varint(len(record.data)) + record.data
@@ -185,7 +186,7 @@ def cut_log(directory, rng):
 
 
 def change_log(directory, rng):
-    record = rng.choice([record for record in records(directory)[2:] if record.data])
+    record = rng.choice([record for record in records(directory)[2:] if record.type != CRC])
     data = bytearray(segment(directory).read_bytes())
     data[data.index(record.data, record.begin + 8) + rng.randrange(len(record.data))] ^= 0x55
     segment(directory).write_bytes(data)

@@ -275,6 +275,12 @@ class FaultFile final : public base::File {
     node_->drop_cache();
     return {};
   }
+  Result<std::uint64_t> next_data(std::uint64_t offset) override {
+    const std::lock_guard lock(env_.mutex_);
+    ETCDPP_TRY(alive());
+    const auto page = node_->image.pages.lower_bound(offset / kPageSize);
+    return std::max(offset, page == node_->image.pages.end() ? node_->image.size : page->first * kPageSize);
+  }
 
  private:
   Result<> alive(bool to_write = false) const {

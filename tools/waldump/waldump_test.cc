@@ -109,7 +109,7 @@ TEST_CASE("waldump: a flag that takes a list leaves the path alone, and ranges a
     CHECK(run(std::string(wrong) + " " + log.directory()).code == 2);
   }
   CHECK(run("--diff x").code == 2);
-  CHECK(run("--last 0 " + log.directory()).output.starts_with("5004 frames, 0 shown"));
+  CHECK(run("--last 0 " + log.directory()).output.starts_with("5006 frames, 0 shown"));
 }
 
 TEST_CASE("waldump: colours when asked for, none in a pipe, none in JSON") {

@@ -189,6 +189,7 @@ base::Result<Bootstrapped> restart(const BootstrapOptions& o) {
   ETCDPP_ASSIGN(const wal::Metadata metadata, wal::read_metadata(o.env, wal_dir));
   boot.member_id = metadata.node_id;
   boot.cluster_id = metadata.cluster_id;
+  if (o.config.force_truncate_wal) ETCDPP_TRY(wal::cut_off_damage(o.env, wal_dir, o.logger));
   const AppliedStateOptions state = state_options(o, boot.cluster_id, boot.member_id);
   const backend::Options database = database_options(state);
   ETCDPP_TRY(take_over_etcd(takeover_options(o), metadata, database));

@@ -434,6 +434,7 @@ void Member::time_to_live_for_peer(const etcdserverpb::LeaseTimeToLiveRequest& r
 void Member::tick() {
   const base::Instant now = options_.clock.now();
   raft_loop_->tick();
+  wal_loop_->tick(now);
   tasks_.post([this, now] { run_due(now); });
   apply_loop_->tick(now);
 }

@@ -115,7 +115,7 @@ base::Result<> Staging::remove_leftover(const std::string& path) {
       return base::Error(Errc::kBusy, path + " is in use; wait until the other restore has ended");
     }
   }
-  // A log is made under a name that ends with .tmp.
+  // Earlier releases make a log under a name that ends with .tmp.
   const std::string branch = log_branch();
   const auto is_ours = [&](const std::string& name) {
     const std::string stem = name.ends_with(".tmp") ? name.substr(0, name.rfind('.')) : name;

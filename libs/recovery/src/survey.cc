@@ -41,6 +41,7 @@ base::Result<LogFacts> read_log(base::Env& env, const std::string& directory, co
   ETCDPP_TRY(read(scratch, salvaged));
   LogFacts facts = salvaged.finish();
   facts.damage = end.text;
+  if (end.ending == log::Ending::kTornTail || end.ending == log::Ending::kHiddenData) facts.left_by_crash = to_string(end.ending);
   return facts;
 }
 

@@ -26,10 +26,14 @@ Core::Core(Member& member, net::IoThreads& clients, net::IoThread& own, std::fun
       on_tick_(std::move(on_tick)),
       not_reading_(clients.size()),
       ticks_(member.config().heartbeat_interval, member.clock().now()),
-      alarm_(own) {
+      alarm_(own),
+      seal_alarm_(own) {
   for (unsigned i = 0; i < clients_.size(); ++i) clients_[i].on_batch_end([this, i] { run_for_clients(clients_[i]); });
   // A tick that has waited for a heartbeat comes before that heartbeat, which resets the election timer.
-  own_.before_each_turn([this] { tick_if_due(); });
+  own_.before_each_turn([this] {
+    tick_if_due();
+    member_.wal_loop().tick(own_.now());
+  });
   own_.after_each_turn([this] { run_in_own_thread(); });
   own_.set_timer_slack(kTimerSlack);
   alarm_.set(ticks_.alarm(false));
@@ -104,8 +108,11 @@ bool Core::log_is_quick() const {
 
 bool Core::step_log() {
   if (!log_has_work()) return false;
-  const auto stepped = member_.wal_loop().step();
+  WalLoop& log = member_.wal_loop();
+  const base::Instant seal_at = log.seal_at();
+  const auto stepped = log.step();
   if (!stepped) member_.failure().report("write-ahead log failed", stepped.error());
+  if (log.seal_at() != seal_at && log.seal_at() != base::Instant::max()) seal_alarm_.set(log.seal_at());
   return stepped && *stepped;
 }
 

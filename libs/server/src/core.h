@@ -72,6 +72,8 @@ class Core {
   TickSchedule ticks_;
   TurnAlarm alarm_;
   bool heard_peers_ = false;  // since the last tick
+
+  TurnAlarm seal_alarm_;  // the holder of `log_` sets it
 };
 
 }  // namespace etcdpp::server

@@ -38,7 +38,7 @@ class TickSchedule {
 /// Makes an I/O thread take a turn at an exact time. Its timers are too coarse for a heartbeat interval of
 /// milliseconds.
 ///
-/// Threads: the thread of the loop. Ownership: it must exist for as long as the loop runs.
+/// Threads: one at a time. Ownership: it must exist for as long as the loop runs.
 class TurnAlarm final : private net::FdHandler {
  public:
   explicit TurnAlarm(net::IoThread& loop);

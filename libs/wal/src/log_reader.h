@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include <etcdpp/wal/file_window.h>
 #include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/record.h>
+#include <etcdpp/wal/seal.h>
 
 namespace etcdpp::wal {
 
@@ -34,12 +36,12 @@ base::Result<std::vector<OpenSegment>> open_segments(base::Env& env, const std::
 /// Adds the command that shows more to an error. Errors that do not concern the content of the log are not changed.
 base::Error with_advice(base::Error error, const std::string& directory);
 
-/// Reads the records of consecutive segments, and decides where the log ends, exactly as etcd does
-/// (docs/formats/wal.md).
+/// Reads the records of consecutive segments, and decides where the log ends (docs/formats/wal.md).
 ///
-/// A zero length word ends a segment. In the last segment, a frame that is incomplete, or broken with a whole sector of
-/// zeros, comes from a crash (kUnexpectedEof). Everything else that is broken is damage (kCrcMismatch, kBadRecord). One
-/// owner. The files must outlive the reader.
+/// By etcd's rules, a zero length word ends a segment. In the last segment, a frame that is incomplete, or broken with a
+/// whole sector of zeros, comes from a crash (kUnexpectedEof). Everything else that is broken is damage (kCrcMismatch,
+/// kBadRecord). Where these rules would end the log, find_damage() has the last word (kLogEndsEarly). One owner. The
+/// files must outlive the reader.
 class LogReader {
  public:
   struct Item {
@@ -48,7 +50,10 @@ class LogReader {
     std::uint64_t offset = 0;
   };
 
-  explicit LogReader(const std::vector<OpenSegment>& segments) : segments_(segments) {}
+  /// Whether the log ends with the last of the segments.
+  enum class Last { kOfLog, kFollowed };
+
+  explicit LogReader(const std::vector<OpenSegment>& segments, Last last = Last::kOfLog) : segments_(segments), last_(last) {}
 
   /// Returns false if the log ends without damage.
   base::Result<bool> next(Item& item);
@@ -59,8 +64,18 @@ class LogReader {
   /// The position of the frame at which next() stopped, as text: "in file 'NAME' at position: N".
   std::string position() const;
 
+  /// Whether an error of next() only says that a crash has torn the tail of the log.
+  bool is_torn_tail(const base::Error& error) const;
+
  private:
+  /// Reads one frame of the current segment by etcd's rules. Returns false at its end.
+  base::Result<bool> read_frame(Item& item);
+  bool in_tail() const { return last_ == Last::kOfLog && current_ + 1 == segments_.size(); }
+
   const std::vector<OpenSegment>& segments_;
+  const Last last_;
+  /// What was found beyond an apparent end of the current segment.
+  std::optional<Damage> damage_;
   std::size_t current_ = 0;
   bool started_ = false;
   FileWindow window_;

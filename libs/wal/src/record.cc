@@ -44,7 +44,7 @@ std::optional<Record> decode_record(base::BytesView bytes) {
 
 std::size_t frame_size(RecordType type, std::uint32_t crc, std::size_t data_size) {
   std::size_t record = 2 + proto::varint_size(static_cast<std::uint64_t>(type)) + proto::varint_size(crc);
-  if (type != RecordType::kCrc) record += 1 + proto::varint_size(data_size) + data_size;
+  if (type != RecordType::kCrc || data_size > 0) record += 1 + proto::varint_size(data_size) + data_size;
   return kLengthWordSize + (record + 7) / 8 * 8;
 }
 

@@ -67,7 +67,7 @@ base::Result<> Replay::check_end(std::uint64_t consistent_index, const std::stri
   const auto missing = [&](std::uint64_t index, const char* what) {
     return base::Error(Errc::kLogEndsEarly, "the log ends at index " + std::to_string(end_index()) + " (" + where + "), but " +
                                                 what + " is " + std::to_string(index) +
-                                                "; restore the log from a backup of the same time, or remove this member from the cluster and add it again");
+                                                "; restore the log from a backup of the same time");
   };
   if (result.hard_state.commit > end_index()) return missing(result.hard_state.commit, "its last hard state's commit");
   if (consistent_index > end_index()) return missing(consistent_index, "the database's consistent index");

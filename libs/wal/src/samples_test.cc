@@ -155,7 +155,7 @@ TEST_CASE("samples: what etcd saved, saved by us, differs by the entry types tha
   while (reader.next(item).value()) {
     const auto type = static_cast<wal::RecordType>(item.record.type);
     if (type == wal::RecordType::kMetadata) {
-      log = wal::Wal::create(env, ours, wal::decode_metadata(item.record.data).value()).value();
+      log = wal::Wal::create(env, ours, wal::decode_metadata(item.record.data).value(), {.unsafe_no_fsync = true}).value();  // so without seals
     } else if (type == wal::RecordType::kEntry) {
       const auto entry = proto::decode_entry(item.record.data).value();
       REQUIRE(log->append({}, std::span(&entry, 1)));
@@ -228,7 +228,7 @@ TEST_CASE("samples: damaged logs start, are repaired or are refused as by etcd")
     CHECK(markers.value().back().index == 0);
     CHECK(opened->read.repaired == each.repaired);
     CHECK(opened->read.entries.back().index == each.last);
-    const std::string path = sample.wal() + "/" + opened->wal->tail_name();
+    const std::string path = sample.wal() + "/" + wal::segment_name({0, 0});
     CHECK(std::filesystem::exists(path + ".broken") == each.repaired);
     if (each.repaired) CHECK(std::filesystem::file_size(path) == each.offset);
   }

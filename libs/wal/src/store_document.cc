@@ -35,8 +35,8 @@ class Document {
     }
     at->is_directory = false;
     at->value = value;
-    events_.push_back("{\"action\":\"" + std::string(action) + "\",\"node\":{\"key\":" + quoted(full) + ",\"value\":" +
-                      quoted(value) + ",\"modifiedIndex\":" + index + ",\"createdIndex\":" + index + "}}");
+    events_.push_back("{\"action\":\"" + std::string(action) + "\",\"node\":{\"key\":" + wal::quoted(full) + ",\"value\":" +
+                      wal::quoted(value) + ",\"modifiedIndex\":" + index + ",\"createdIndex\":" + index + "}}");
     (std::string_view(action) == "set" ? sets_ : creates_)++;
   }
 
@@ -77,8 +77,8 @@ class Document {
   // The recursion has at most five levels.
   static void append(const Node& node, const std::string& path, std::string& out) {
     const std::string index = std::to_string(node.index);
-    out += "{\"Path\":" + quoted(path) + ",\"CreatedIndex\":" + index + ",\"ModifiedIndex\":" + index +
-           ",\"ExpireTime\":\"0001-01-01T00:00:00Z\",\"Value\":" + quoted(node.value) + ",\"Children\":";
+    out += "{\"Path\":" + wal::quoted(path) + ",\"CreatedIndex\":" + index + ",\"ModifiedIndex\":" + index +
+           ",\"ExpireTime\":\"0001-01-01T00:00:00Z\",\"Value\":" + wal::quoted(node.value) + ",\"Children\":";
     if (!node.is_directory) {
       out += "null}";
       return;
@@ -88,7 +88,7 @@ class Document {
     for (const auto& [name, child] : node.children) {
       if (!first) out += ',';
       first = false;
-      out += quoted(name) + ":";
+      out += wal::quoted(name) + ":";
       append(*child, (path == "/" ? path : path + "/") + name, out);
     }
     out += "}}";
@@ -111,7 +111,7 @@ base::Bytes encode_store_document(std::span<const MemberRecord> members, std::sp
     document.put("create", {"0", "members", id, "raftAttributes"},
                  "{\"peerURLs\":" + quoted_list(member.peer_urls) + (member.is_learner ? ",\"isLearner\":true}" : "}"));
     if (member.client_urls.empty()) continue;
-    const std::string name = member.name.empty() ? "" : "\"name\":" + quoted(member.name) + ",";
+    const std::string name = member.name.empty() ? "" : "\"name\":" + wal::quoted(member.name) + ",";
     document.put("set", {"0", "members", id, "attributes"}, "{" + name + "\"clientURLs\":" + quoted_list(member.client_urls) + "}");
   }
   for (const std::uint64_t id : removed) document.put("create", {"0", "removed_members", base::hex(id)}, "");

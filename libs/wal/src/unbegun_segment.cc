@@ -57,7 +57,7 @@ bool is_unfinished_log(base::Env& env, const std::string& directory) {
   std::vector<OpenSegment> segments(1);
   segments[0].file = std::move(*file);
   LogReader reader(segments);
-  // Wal::create() writes the checksum, the metadata and the first marker.
+  // A new log has the checksum, the metadata and the first marker.
   for (int records = 0; records <= 3; ++records) {
     LogReader::Item item;
     const auto next = reader.next(item);

@@ -13,7 +13,7 @@ namespace etcdpp::wal {
 /// segment. A damaged segment with data after its beginning does not count.
 base::Result<bool> is_unbegun(base::Env& env, const std::string& path);
 
-/// Whether a directory has no more than an interrupted Wal::create() leaves: no entry, no vote, and no other file.
+/// Whether a directory has no more than etcd leaves when it is interrupted while it creates a log: no entry, no vote, and no other file.
 bool is_unfinished_log(base::Env& env, const std::string& directory);
 
 /// Renames unbegun segments at the end to `<name>.broken`. The first segment is never renamed, because a new one with

@@ -1,22 +1,20 @@
 // Hop 7 of a Put: see docs/LIFE_OF_A_PUT.md
 
-#include <etcdpp/base/temporary.h>
 #include <etcdpp/wal/wal.h>
 
 #include <algorithm>
 #include <cstring>
-#include <ctime>
 
 #include <etcdpp/base/assert.h>
 #include <etcdpp/base/crc32c.h>
 #include <etcdpp/base/failpoint.h>
-#include <etcdpp/base/temporary.h>
+#include <etcdpp/base/random.h>
 #include <etcdpp/proto/raft_codec.h>
+#include <etcdpp/wal/layout.h>
+#include <etcdpp/wal/seal.h>
 
+#include "log_bugs.h"
 #include "page_writer.h"
-#include "paths.h"
-#include "replay.h"
-#include "unbegun_segment.h"
 
 namespace etcdpp::wal {
 
@@ -26,23 +24,6 @@ constexpr base::Duration kSlowSync = std::chrono::seconds(1);
 // The frame of a large entry is built in a separate buffer. Its memory is released if it was larger than this.
 constexpr std::size_t kScratchKept = 1 << 20;
 
-// Whether the Preallocator, or that of etcd, makes a file with this name.
-bool is_preallocated(const std::string& name) {
-  return name == "0.tmp" || name == "1.tmp" || name == "probe-allocated.tmp" || name == "probe-zeros.tmp";
-}
-
-// "20060102.150405.000000", in UTC.
-std::string timestamp(const base::Clock* clock) {
-  const std::int64_t ms = clock ? clock->wall_milliseconds() : 0;
-  const std::time_t seconds = static_cast<std::time_t>(ms / 1000);
-  std::tm utc{};
-  ::gmtime_r(&seconds, &utc);
-  char text[32];
-  std::strftime(text, sizeof text, "%Y%m%d.%H%M%S", &utc);
-  const std::string micros = std::to_string(1'000'000 + ms % 1000 * 1000);
-  return std::string(text) + "." + micros.substr(1);
-}
-
 }  // namespace
 
 Wal::Wal(base::Env& env, std::string directory, Options options)
@@ -50,54 +31,26 @@ Wal::Wal(base::Env& env, std::string directory, Options options)
 
 Wal::~Wal() = default;
 
-base::Result<std::unique_ptr<Wal>> Wal::create(base::Env& env, const std::string& path, const Metadata& metadata, Options options) {
-  const std::string directory = without_trailing_slash(path);
-  if (exists(env, directory)) return base::Error(Errc::kExists, directory);
-  if (env.exists(directory)) {
-    ETCDPP_ASSIGN(const std::vector<std::string> names, env.list(directory));
-    const auto foreign = std::ranges::find_if_not(names, is_preallocated);
-    if (foreign != names.end()) return base::Error(Errc::kForeignFiles, directory + "/" + *foreign);
-    for (const std::string& name : names) ETCDPP_TRY(env.remove(directory + "/" + name));
-  }
-  // New directories must be durable in the directories that contain them.
-  std::vector<std::string> holders = {base::parent_directory(directory)};
-  while (!env.exists(holders.back()) && holders.back() != base::parent_directory(holders.back())) holders.push_back(base::parent_directory(holders.back()));
-
-  ETCDPP_TRY(env.make_directories(holders.front(), 0700));
-  // Anything else with this name stays. It may be a log that the operator has moved aside.
-  if (is_unfinished_log(env, directory + ".tmp")) ETCDPP_TRY(env.remove_tree(directory + ".tmp"));
-  ETCDPP_ASSIGN(auto unfinished, base::TemporaryDirectory::create(env, directory, ".tmp"));
-  const std::string& temporary = unfinished.path();
-
-  std::unique_ptr<Wal> wal(new Wal(env, directory, std::move(options)));
-  wal->metadata_ = encode_metadata(metadata);
-  Segment first{0, 0, segment_name({0, 0}), nullptr};
-  ETCDPP_ASSIGN(first.file, env.open(temporary + "/" + first.name, base::OpenMode::kCreateNew, 0600));
-  ETCDPP_TRY(first.file->lock(false));
-  ETCDPP_TRY(first.file->allocate(wal->options_.segment_size));
-  wal->writer_ = std::make_unique<PageWriter>(*first.file, 0, wal->options_);
-  wal->held_.push_back(std::move(first));
-  ETCDPP_TRY(wal->append_heads());
-  ETCDPP_TRY(wal->save_snapshot({}));
-
-  base::Result<> durable = unfinished.publish(directory);
-  if (!durable && env.exists(temporary)) return durable.error();
-  for (std::size_t i = 1; durable && i < holders.size(); ++i) durable = env.sync_directory(holders[i]);
-  if (!durable) {
-    // Nobody may take this for a log, because the next crash may remove parts of it.
-    static_cast<void>(env.rename(directory, directory + ".broken." + timestamp(wal->options_.clock)));
-    return durable.error();
-  }
-  wal->preallocator_ = std::make_unique<Preallocator>(env, directory, wal->options_.segment_size);
-  wal->options_.logger->info("created a new WAL segment", {{"path", directory + "/" + wal->tail_name()}});
-  return wal;
+base::Result<> Wal::append_record(RecordType type, base::BytesView head, base::BytesView payload) {
+  if (seal_due_) ETCDPP_TRY(append_seal());
+  crc_ = base::crc32c(base::crc32c(crc_, head), payload);
+  sealed_ = false;
+  return append_frame(type, head, payload);
 }
 
-base::Result<> Wal::append_record(RecordType type, base::BytesView head, base::BytesView payload) {
-  const bool has_data = type != RecordType::kCrc;
-  const std::size_t data_size = head.size() + payload.size();
-  if (has_data) crc_ = base::crc32c(base::crc32c(crc_, head), payload);
+// The data of a seal stay outside the chain of checksums, because etcd does not look at them.
+base::Result<> Wal::append_seal() {
+  const Seal seal{*secret_, static_cast<std::uint32_t>(held_.back().sequence), static_cast<std::uint32_t>(writer_->offset())};
+  ETCDPP_TRY(append_frame(RecordType::kCrc, encode_seal(seal), {}));
+  seal_due_ = false;
+  sealed_ = true;
+  seal_end_ = writer_->offset();
+  return {};
+}
 
+base::Result<> Wal::append_frame(RecordType type, base::BytesView head, base::BytesView payload) {
+  const std::size_t data_size = head.size() + payload.size();
+  const bool has_data = type != RecordType::kCrc || data_size > 0;
   const std::size_t size = frame_size(type, crc_, data_size);
   char* frame = writer_->reserve(size);
   const bool in_place = frame != nullptr;
@@ -140,9 +93,10 @@ base::Result<> Wal::append_hard_state(const raft::HardState& hard_state) {
   return append_record(RecordType::kState, {bytes, size}, {});
 }
 
-// Each segment begins with the current checksum and the owner of the log.
+// Each segment begins with the current checksum, a new secret for its seals, and the owner of the log.
 base::Result<> Wal::append_heads() {
-  ETCDPP_TRY(append_record(RecordType::kCrc, {}, {}));
+  secret_ = options_.unsafe_no_fsync ? std::nullopt : std::optional(base::random_seed());
+  ETCDPP_TRY(secret_ ? append_seal() : append_frame(RecordType::kCrc, {}, {}));
   return append_record(RecordType::kMetadata, metadata_, {});
 }
 
@@ -172,6 +126,15 @@ base::Result<> Wal::sync() {
   return guard(flush_and_sync());
 }
 
+bool Wal::needs_seal() const { return seal_due_ || seal_end_ > writer_->flushed_offset(); }
+
+base::Result<> Wal::seal() {
+  if (poisoned_) return base::Error(Errc::kPoisoned, directory_);
+  if (!needs_seal()) return {};
+  if (seal_due_) ETCDPP_TRY(guard(append_seal()));
+  return guard(writer_->flush());
+}
+
 base::Result<> Wal::save(const raft::HardState& hard_state, std::span<const raft::Entry> entries) {
   ETCDPP_TRY(append(hard_state, entries));
   return needs_sync() ? sync() : base::Result<>{};
@@ -192,6 +155,7 @@ base::Result<> Wal::save_snapshot(const SnapshotMarker& marker) {
 }
 
 base::Result<> Wal::flush_and_sync() {
+  if (has_bug(KnownBug::kSealBeforeSync) && secret_) ETCDPP_TRY(append_seal());
   ETCDPP_TRY(writer_->flush());
   must_sync_ = false;
   if (options_.unsafe_no_fsync) return {};
@@ -199,6 +163,7 @@ base::Result<> Wal::flush_and_sync() {
   const base::Instant begin = options_.clock ? options_.clock->now() : base::Instant{};
   ETCDPP_TRY(held_.back().file->sync_data());
   ETCDPP_FAILPOINT("walAfterSync");
+  seal_due_ = secret_ && !sealed_;
   if (!options_.clock) return {};
   const base::Duration took = options_.clock->now() - begin;
   if (took > kSlowSync) {
@@ -210,11 +175,18 @@ base::Result<> Wal::flush_and_sync() {
 }
 
 base::Result<> Wal::cut() {
-  // The full segment is truncated to its data.
-  ETCDPP_TRY(held_.back().file->truncate(writer_->flushed_offset()));
-  ETCDPP_TRY(flush_and_sync());
-
+  ETCDPP_TRY(end_segment());
   ETCDPP_ASSIGN(Preallocator::Prepared prepared, preallocator_->take());
+  return begin_segment(std::move(prepared));
+}
+
+// The segment is truncated to its data. It needs no last seal, because the next segment continues its checksum.
+base::Result<> Wal::end_segment() {
+  ETCDPP_TRY(held_.back().file->truncate(writer_->flushed_offset()));
+  return flush_and_sync();
+}
+
+base::Result<> Wal::begin_segment(Preallocator::Prepared prepared) {
   Segment next{held_.back().sequence + 1, newest_index_ + 1, "", std::move(prepared.file)};
   next.name = segment_name({next.sequence, next.index});
   writer_->reset(*next.file, 0);
@@ -241,7 +213,10 @@ base::Result<> Wal::release_to(std::uint64_t index) {
 
 base::Result<> Wal::close() {
   if (held_.empty()) return {};
-  base::Result<> outcome = poisoned_ ? base::Result<>(base::Error(Errc::kPoisoned, directory_)) : guard(flush_and_sync());
+  // If everything was synced before, this sync makes the last seal durable, and there is no other one.
+  base::Result<> outcome = seal();
+  if (outcome) outcome = guard(flush_and_sync());
+  if (outcome) outcome = seal();
   poisoned_ = true;
   preallocator_.reset();
   held_.clear();

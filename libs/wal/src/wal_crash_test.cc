@@ -297,7 +297,7 @@ TEST_CASE("wal damage: a small log cut at every length opens with a prefix, or i
     env.plant(path, intact.substr(0, length));
     auto opened = Wal::open(env, kDir, {});
     if (!opened) {
-      CHECK(length < 80);
+      CHECK(length < 104);
       CHECK(opened.error().code == Errc::kMetadataMissing);
       continue;
     }

@@ -9,6 +9,7 @@
 #include "copy_file.h"
 #include "log_reader.h"
 #include "replay.h"
+#include "unbegun_segment.h"
 
 namespace etcdpp::wal {
 
@@ -20,7 +21,7 @@ base::Result<> replay_tolerantly(const std::vector<OpenSegment>& segments, Repla
   for (LogReader::Item item;;) {
     auto next = reader.next(item);
     if (!next) {
-      if (next.error().code == Errc::kUnexpectedEof) return {};
+      if (reader.is_torn_tail(next.error())) return {};
       return next.error();
     }
     if (!*next) return {};
@@ -32,7 +33,7 @@ base::Result<Metadata> find_metadata(base::Env& env, const std::string& director
   ETCDPP_ASSIGN(std::vector<std::string> names, list_segments(env, directory));
   names.resize(1);
   ETCDPP_ASSIGN(const std::vector<OpenSegment> segments, open_segments(env, directory, names, base::OpenMode::kReadOnly));
-  LogReader reader(segments);
+  LogReader reader(segments, LogReader::Last::kFollowed);  // no crash can tear the beginning of a log
   const std::string nowhere = ", before its first entry";
   // It follows the checksum record at the beginning of each segment.
   for (int records = 0; records < 2; ++records) {
@@ -58,14 +59,14 @@ struct Marks {
   bool valid(const SnapshotMarker& marker) const { return marker.index <= commit.value_or(0); }
 };
 
-base::Result<Marks> find_marks(const std::vector<OpenSegment>& segments) {
-  LogReader reader(segments);
+base::Result<Marks> find_marks(const std::vector<OpenSegment>& segments, LogReader::Last last) {
+  LogReader reader(segments, last);
   Marks found;
   std::uint64_t index = 0;
   const auto behind = [&] { return ", after entry " + std::to_string(index); };
   for (LogReader::Item item;;) {
     auto next = reader.next(item);
-    if (!next && next.error().code != Errc::kUnexpectedEof) return base::Error(next.error().code, next.error().context + behind());
+    if (!next && !reader.is_torn_tail(next.error())) return base::Error(next.error().code, next.error().context + behind());
     if (!next || !*next) break;
     if (item.record.type == static_cast<std::int64_t>(RecordType::kSnapshot)) {
       auto marker = decode_marker(item.record.data);
@@ -91,7 +92,7 @@ base::Result<std::vector<SnapshotMarker>> find_markers(base::Env& env, const std
   ETCDPP_ASSIGN(const std::vector<std::string> names, begun_segments(env, directory));
   ETCDPP_ASSIGN(const std::vector<OpenSegment> segments, open_segments(env, directory, names, base::OpenMode::kReadOnly));
   ETCDPP_TRY(forget_unsynced(segments.back()));
-  ETCDPP_ASSIGN(Marks marks, find_marks(segments));
+  ETCDPP_ASSIGN(Marks marks, find_marks(segments, LogReader::Last::kOfLog));
   std::erase_if(marks.markers, [&](const SnapshotMarker& marker) { return !marks.valid(marker); });
   return std::move(marks.markers);
 }
@@ -102,7 +103,7 @@ base::Result<SnapshotMarker> find_newest_marker(base::Env& env, const std::strin
   for (auto name = names.rbegin(); name != names.rend(); ++name) {
     ETCDPP_ASSIGN(const std::vector<OpenSegment> segment, open_segments(env, directory, {*name}, base::OpenMode::kReadOnly));
     if (name == names.rbegin()) ETCDPP_TRY(forget_unsynced(segment.back()));
-    ETCDPP_ASSIGN(Marks older, find_marks(segment));
+    ETCDPP_ASSIGN(Marks older, find_marks(segment, name == names.rbegin() ? LogReader::Last::kOfLog : LogReader::Last::kFollowed));
     marks.markers.insert(marks.markers.begin(), older.markers.begin(), older.markers.end());
     if (!marks.commit) marks.commit = older.commit;
     // The last hard state decides which markers are valid.
@@ -111,6 +112,28 @@ base::Result<SnapshotMarker> find_newest_marker(base::Env& env, const std::strin
     if (newest != marks.markers.rend()) return std::move(*newest);
   }
   return SnapshotMarker();
+}
+
+// Cuts off the last segment where reading fails with `reason`. Other errors are returned.
+base::Result<bool> cut_tail(base::Env& env, const std::string& directory, Errc reason, base::Logger& logger) {
+  ETCDPP_ASSIGN(const std::vector<std::string> names, list_segments(env, directory));
+  ETCDPP_ASSIGN(const std::vector<OpenSegment> segments, open_segments(env, directory, {names.back()}, base::OpenMode::kReadWrite));
+  base::File& tail = *segments.back().file;
+  LogReader reader(segments);
+  LogReader::Item item;
+  base::Result<bool> next = true;
+  while (next && *next) next = reader.next(item);
+  if (next) return false;
+  if (next.error().code != reason) return next.error();
+  if (reason == Errc::kLogEndsEarly)
+    logger.warn("THE LOG IS DAMAGED; synced data is cut off, because --force-truncate-wal was given", {{"error", next.error().message()}});
+  ETCDPP_ASSIGN(const std::string broken, free_broken_name(env, tail.path()));
+  ETCDPP_TRY(copy_file(env, tail, broken));
+  ETCDPP_TRY(tail.truncate(reader.last_valid_offset()));
+  ETCDPP_TRY(tail.sync_all());
+  ETCDPP_TRY(env.sync_directory(directory));
+  logger.info("repaired", {{"path", tail.path()}, {"truncated-to", reader.last_valid_offset()}, {"copy", broken}});
+  return true;
 }
 
 }  // namespace
@@ -175,27 +198,16 @@ base::Result<ReadResult> read_all(base::Env& env, const std::string& directory, 
 }
 
 base::Result<bool> repair(base::Env& env, const std::string& directory, base::Logger& logger) {
-  ETCDPP_ASSIGN(const std::vector<std::string> names, list_segments(env, directory));
-  ETCDPP_ASSIGN(const std::vector<OpenSegment> segments,
-                open_segments(env, directory, {names.back()}, base::OpenMode::kReadWrite));
-  base::File& tail = *segments.back().file;
-  LogReader reader(segments);
-  for (LogReader::Item item;;) {
-    auto next = reader.next(item);
-    if (next) {
-      if (!*next) return false;
-      continue;
-    }
-    if (next.error().code != Errc::kUnexpectedEof) return next.error();
-    break;
-  }
-  ETCDPP_ASSIGN(const std::string broken, free_broken_name(env, tail.path()));
-  ETCDPP_TRY(copy_file(env, tail, broken));
-  ETCDPP_TRY(tail.truncate(reader.last_valid_offset()));
-  ETCDPP_TRY(tail.sync_all());
-  ETCDPP_TRY(env.sync_directory(directory));
-  logger.info("repaired", {{"path", tail.path()}, {"truncated-to", reader.last_valid_offset()}, {"copy", broken}});
-  return true;
+  return cut_tail(env, directory, Errc::kUnexpectedEof, logger);
+}
+
+base::Result<bool> cut_off_damage(base::Env& env, const std::string& directory, base::Logger& logger) {
+  ETCDPP_TRY(read_metadata(env, directory));  // a log is never cut down to nothing
+  auto cut = cut_tail(env, directory, Errc::kLogEndsEarly, logger);
+  // A torn tail and other damage are left to Wal::open().
+  if (!cut && cut.error().code.category() == make_error_code(Errc::kLocked).category() && cut.error().code != Errc::kLocked) return false;
+  if (cut && *cut) ETCDPP_TRY(set_aside_unbegun(env, directory, logger));
+  return cut;
 }
 
 base::Result<std::size_t> purge_segments(base::Env& env, const std::string& directory, std::size_t keep, base::Logger& logger) {

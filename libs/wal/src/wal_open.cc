@@ -17,11 +17,13 @@ namespace etcdpp::wal {
 base::Result<Wal::Opened> Wal::open(base::Env& env, const std::string& path, const SnapshotMarker& start,
                                     OpenOptions open_options, Options options) {
   const std::string directory = without_trailing_slash(path);
+  if (open_options.force) ETCDPP_TRY(cut_off_damage(env, directory, *options.logger));
   ETCDPP_TRY(set_aside_unbegun(env, directory, *options.logger));
   auto opened = open_once(env, directory, start, open_options, options);
   if (!opened && opened.error().code == Errc::kUnexpectedEof && open_options.repair_torn_tail) {
     options.logger->warn("the end of the WAL is torn, as after a crash; it is being repaired", {{"error", opened.error().message()}});
     ETCDPP_TRY(repair(env, directory, *options.logger));
+    ETCDPP_TRY(set_aside_unbegun(env, directory, *options.logger));
     opened = open_once(env, directory, start, open_options, options);
     if (opened) opened->read.repaired = true;
   }
@@ -40,6 +42,8 @@ base::Result<Wal::Opened> Wal::open_once(base::Env& env, const std::string& dire
 
   LogReader reader(segments);
   Replay replay(start);
+  std::optional<Seal> first_seal;  // of the last segment
+  bool sealed = false;
   for (LogReader::Item item;;) {
     auto next = reader.next(item);
     if (!next) {
@@ -53,10 +57,11 @@ base::Result<Wal::Opened> Wal::open_once(base::Env& env, const std::string& dire
     }
     if (!*next) break;
     ETCDPP_TRY(replay.add(item));
+    const std::optional<Seal> seal = seal_in(item.record, item.offset);
+    if (item.offset == 0) first_seal = seal;
+    sealed = seal.has_value();
   }
   if (replay.metadata.empty()) return base::Error(Errc::kMetadataMissing, directory + ", " + reader.position());
-  // One that was never begun is set aside already.
-  if (reader.last_valid_offset() == 0) return base::Error(Errc::kBadRecord, "the last segment has data, but does not begin with a record, " + reader.position());
   const auto checked = replay.check_end(open_options.consistent_index, reader.position());
   if (!checked) {
     if (!open_options.force) return checked.error();
@@ -96,17 +101,38 @@ base::Result<Wal::Opened> Wal::open_once(base::Env& env, const std::string& dire
     wal.held_.push_back({segment.id.sequence, segment.id.index, std::move(segment.name), std::move(segment.file)});
   wal.metadata_ = std::move(replay.metadata);
   wal.crc_ = reader.crc();
-  wal.newest_index_ = replay.newest_index;
+  wal.newest_index_ = std::max(replay.newest_index, start.index);
   wal.last_state_ = replay.result.hard_state;
   // Any of the entries that are not committed yet may change the members.
   if (wal.newest_index_ > wal.last_state_.commit) wal.uncommitted_change_ = wal.newest_index_;
   wal.writer_ = std::make_unique<PageWriter>(*wal.held_.back().file, end, wal.options_);
   wal.preallocator_ = std::make_unique<Preallocator>(env, directory, wal.options_.segment_size);
+  // A new segment also follows one that was renamed by hand, or in which damaged padding has shifted the end: a crash
+  // could tear the length words there.
+  const bool is_regular = first_seal && first_seal->sequence == static_cast<std::uint32_t>(wal.held_.back().sequence) && end % kLengthWordSize == 0;
+  if (is_regular && !options.unsafe_no_fsync) {
+    wal.secret_ = first_seal->secret;
+    wal.sealed_ = sealed;
+    wal.seal_due_ = !sealed;
+  }
   const std::uint64_t end_index = replay.end_index();
   opened.read = std::move(replay.result);
   if (!checked) ETCDPP_TRY(wal.go_on_without(open_options, end_index, opened.read));
   if (repeat_marker) ETCDPP_TRY(wal.save_snapshot(start));
+  if (!wal.secret_ && !options.unsafe_no_fsync) ETCDPP_TRY(wal.go_on_with_seals());
   return opened;
+}
+
+// Seals count only in a segment that begins with one. A disk without room for a new segment does not prevent the start.
+base::Result<> Wal::go_on_with_seals() {
+  auto prepared = preallocator_->take();
+  if (!prepared) {
+    options_.logger->warn("no new WAL segment could be created; until there is one, damage at the end of the log may pass for a torn tail",
+                          {{"error", prepared.error().message()}});
+    return {};
+  }
+  ETCDPP_TRY(end_segment());
+  return begin_segment(*std::move(prepared));
 }
 
 // Synced data is missing, and the operator has accepted that. The log must be consistent again. Otherwise raft would

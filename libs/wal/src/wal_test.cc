@@ -67,12 +67,13 @@ std::string frame(std::uint64_t type, std::string_view data, std::uint32_t& crc)
 }
 
 const std::string kFirst = "0000000000000000-0000000000000000.wal";
+const wal::Options kWithoutSeals{.unsafe_no_fsync = true};
 
 }  // namespace
 
-TEST_CASE("wal: a new log begins with etcd's bytes") {
+TEST_CASE("wal: a new log without seals begins with etcd's bytes") {
   FaultEnv env;
-  auto log = create(env);
+  auto log = create(env, kWithoutSeals);
   CHECK(log->tail_name() == kFirst);
   const std::string bytes = env.contents(kDir + "/" + kFirst);
   REQUIRE(bytes.size() == 64'000'000);
@@ -230,8 +231,8 @@ TEST_CASE("wal: a full segment is followed by one that repeats checksum, owner a
       return wal::decode_record(base::BytesView(next).substr(offset + 8, word.length)).value();
     };
     CHECK(record_at(0).type == 4);
-    CHECK(record_at(16).type == 1);
-    CHECK(record_at(56).type == 3);
+    CHECK(record_at(40).type == 1);
+    CHECK(record_at(80).type == 3);
   }
   CHECK(log->locked_segments() == names->size());
   log.reset();
@@ -326,7 +327,7 @@ TEST_CASE("wal: segments are prepared by another thread while the log is written
 TEST_CASE("wal: a failed preparation is told by the cut that needs it, after one more try") {
   FaultEnv env;
   wal::Options options;
-  options.segment_size = 100;
+  options.segment_size = 200;
   auto log = create(env, options);
   env.fail_call(2, std::errc::no_space_on_device);  // open, lock, allocate
   CHECK(log->preallocator().step());
@@ -406,7 +407,9 @@ TEST_CASE("wal: two processes cannot hold one log, nor can one be made over anot
   CHECK(env.contents("/mine/letters.txt") == "mine");
   REQUIRE(env.make_directories("/empty"));
   env.plant("/empty/1.tmp", "leftover");
+  REQUIRE(env.make_directories("/empty/lost+found"));
   CHECK(Wal::create(env, "/empty/", kOwner).has_value());
+  CHECK(env.list("/empty").value() == std::vector<std::string>{kFirst, "lost+found"});
 }
 
 TEST_CASE("wal: a new log removes its own leftovers, but not a log that was moved aside") {
@@ -556,7 +559,7 @@ TEST_CASE("wal: a snapshot marker above the log's end is refused where no crash 
 TEST_CASE("wal: records that make no sense are refused by name") {
   const auto with = [](const std::function<std::string(std::uint32_t&)>& make) {
     FaultEnv env;
-    create(env).reset();
+    create(env, kWithoutSeals).reset();
     std::string bytes = env.contents(kDir + "/" + kFirst).substr(0, 4096);
     std::uint32_t crc = 0x208c1674;
     const std::string frames = make(crc);
@@ -746,8 +749,13 @@ TEST_CASE("wal: a last segment that has lost its head but not its data is damage
   create(env).reset();
   env.plant(next, std::string(4096, '\0') + "an entry that was synced");
   // The segment begins with zeros. Elsewhere, these are the end of a log, but here they are followed by data.
-  CHECK(refused(env).code == Errc::kBadRecord);
+  CHECK(refused(env).code == Errc::kLogEndsEarly);
+  // Nor can a crash tear the first frame.
+  env.plant(next, std::string(4096, '\xa5') + "an entry that was synced");
+  CHECK(refused(env).code == Errc::kLogEndsEarly);
   CHECK(env.exists(next));
+  CHECK(Wal::open(env, kDir, {}, {.force = true}).value().wal->tail_name() == kFirst);
+  CHECK(!env.exists(next));
 }
 
 TEST_CASE("wal: a start begins at the newest marker that the database has reached, if the log goes on from there") {

@@ -3,7 +3,7 @@
 
 usage: wal_damage.py <etcdppctl> <etcdppd>          (waldump is expected beside etcdppd)
 
-The judge is a reader of its own, written from docs/formats/wal.md: where etcd's rule ends the log, and what is missing then.
+The judge is a reader of its own, written from docs/formats/wal.md: where etcd's rule ends the log, whether a seal follows, and what is missing then.
 waldump is asked about every place; etcdppd is started on a sample of them, on a database that has applied all of the log, and on
 one that has applied only its beginning. Then what an operator does next: --force-truncate-wal, and waldump --salvage.
 """
@@ -101,6 +101,15 @@ def torn(body, offset):
     return False
 
 
+def sealed_after(data, place):
+    """Whether a later frame is a seal with the secret of the first one, whose checksum field has one byte."""
+    for at in range(place // 8 * 8 + 8, len(data), 8):
+        seal = data[14:22] + struct.pack("<II", 0, at)
+        if data.find(seal, at, at + 40) >= 0 and seal + struct.pack("<I", crc32c(0, seal)) in data[at:at + 40]:
+            return True
+    return False
+
+
 class Verdict:
     """outcome: "ends", "torn" or "refused"; place: the byte; index: the last entry; commit; owner known."""
 
@@ -115,7 +124,7 @@ def judge(data):
 
     def end(outcome):
         v.outcome, v.place = outcome, at
-        if v.outcome != "refused" and (not v.owner or v.commit > v.index):
+        if v.outcome != "refused" and (not v.owner or v.commit > v.index or sealed_after(data, at)):
             v.outcome = "refused"
         return v
 
@@ -308,7 +317,7 @@ def ask_etcdppd(full, young, data, end):
         offsets.append(at)
         word = struct.unpack_from("<Q", data, at)[0]
         at += 8 + (word & 0x00FFFFFFFFFFFFFF) + ((word >> 56) & 7)
-    middle = offsets[-3]
+    middle = offsets[-5]
     sample.append(("a zeroed length word", data[:middle] + bytes(8) + data[middle + 8:]))
     sample.append(("a torn tail", data[:end.place] + struct.pack("<Q", 1000) + random.randbytes(100) + bytes(TAIL)))
     counts = {}

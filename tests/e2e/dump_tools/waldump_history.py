@@ -186,7 +186,8 @@ def read_records(path):
     with open(path, "rb") as segment:
         while length := (word := struct.unpack("<Q", segment.read(8))[0]) & 0xFFFFFFFF:
             record = segment.read(length + (word >> 56 & 7))[:length]
-            yield first(record, 1), bytes(first(record, 3) or b"")
+            kind = first(record, 1)
+            yield kind, b"" if kind == 4 else bytes(first(record, 3) or b"")  # without the data of seals
 
 
 def write_cut_log(records, index, directory):

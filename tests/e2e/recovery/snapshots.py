@@ -148,9 +148,9 @@ def same_files(snapshot, etcdutl):
             check("it says how to start the member", f"Start {dict(etcd='etcd', etcdpp='etcdppd')[format]} with" in said and "for each other member" in said, said)
             waldump = os.path.join(os.path.dirname(SERVER), "waldump")
             logs = [run(waldump, "-o", "json", os.path.join(directory, "member", "wal"))[1] for directory in (ours, at(f"u{i}"))]
-            # etcdutl leaves out a field of the conf state that is false, so the checksums differ.
+            # etcdutl leaves out a field of the conf state that is false, so the checksums differ. It writes no seals.
             facts = [[(frame["type"], frame.get("payload")) for frame in map(json.loads, log.replace(',"auto_leave":false', "").splitlines())
-                      if "type" in frame] for log in logs]
+                      if frame.get("type", "crc") != "crc"] for log in logs]
             check(f"the log of member {i} is that of etcdutl", facts[0] == facts[1] and len(facts[0]) > 5, facts)
             members = [run(MVCCDUMP, "buckets", "--bucket", "members", "-o", "json", directory)[1] for directory in (ours, at(f"u{i}"))]
             check("the members are those of etcdutl", members[0] == members[1] and members[0].count("\n") == 3, members)

@@ -95,6 +95,37 @@ def links():
         check(f"the log cannot be in {log}", code == 1 and "--wal-dir" in text and not os.path.exists(at("same")), text)
 
 
+def first_starts():
+    """A new member puts its log where links lead, and into mount points. It replaces neither."""
+    # The volumes, the links with their targets, --wal-dir, and where the log must be.
+    layouts = {
+        "--wal-dir is a mount point": (["data", "log"], {}, "log", "log"),
+        "member/wal is a mount point": (["data", "data/member/wal"], {}, None, "data/member/wal"),
+        "--wal-dir is a link": (["data", "log"], {"data/link": "log"}, "data/link", "log"),
+        "the same with a slash": (["data", "log"], {"data/link": "log"}, "data/link/", "log"),
+        "--wal-dir is below a link": (["data", "log"], {"data/link": "log"}, "data/link/a/b", "log/a/b"),
+        "member/wal is a link": (["data", "log"], {"data/member/wal": "log"}, None, "log"),
+        "member is a link": (["data", "log"], {"data/member": "log"}, None, "log/wal"),
+    }
+    for layout, (volumes, targets, log, place) in layouts.items():
+        root = container(*volumes)
+        for link, target in targets.items():
+            os.makedirs(os.path.dirname(f"{root}/{link}"), exist_ok=True)
+            os.symlink(f"{root}/{target}", f"{root}/{link}")
+        data = at(f"link for {layout}".replace("/", " "))
+        os.symlink(f"{root}/data", data)
+        flags = {"--wal-dir": f"{root}/{log}"} if log else {}
+        member = start(data, flags).must_be_ready()
+        member.ctl("put", "a", "value")
+        member.end(kill=True)
+        serves_keys(layout, data, "a", flags)
+        check(f"{layout}: the log is there", any(name.endswith(".wal") for name in os.listdir(f"{root}/{place}")))
+        check(f"{layout}: the links stay", all(map(os.path.islink, [data, *(f"{root}/{link}" for link in targets)])))
+    os.symlink(f"{root}/no/disk", at("nowhere"))
+    member = start(at("without-disk"), {"--wal-dir": at("nowhere")})
+    check("a link to a disk that is not there", not member.ready and "leads nowhere" in member.log(), member.log())
+
+
 def recover():
     root = container("output")
     succeeds("recover into a volume", *UNPRIVILEGED, CTL, "recover", at("old"), "--output", "output", cwd=root)
@@ -138,4 +169,4 @@ def migrate_and_defrag():
         subprocess.run(["umount", mounted.pop()], check=True)
 
 
-run_parts(restores, links, recover, unlistable_parent, migrate_and_defrag)
+run_parts(restores, links, first_starts, recover, unlistable_parent, migrate_and_defrag)

@@ -215,8 +215,9 @@ func TestCrashedLog(t *testing.T) {
 
 	content := usedPart(t, file)
 	offsets := frames(append(slices.Clone(content), make([]byte, 16)...))
-	end := offsets[len(offsets)-1]
-	content = append(content, make([]byte, max(0, end-len(content)))...)
+	// The last frame is the seal of the last sync. A loss of power tears only what has none.
+	end := offsets[len(offsets)-2]
+	content = content[:end]
 	var names, paths []string
 	add := func(name string, content []byte) {
 		names = append(names, name)

@@ -136,7 +136,11 @@ func compareWAL(t *testing.T, subject, reference *member) {
 	if difference := cmp.Diff(theirs.files, mine.files); difference != "" {
 		t.Errorf("files (- etcd, + subject):\n%s", difference)
 	}
-	if !slices.EqualFunc(mine.head, theirs.head, func(a, b record) bool { return a.kind == b.kind && bytes.Equal(a.data, b.data) }) {
+	// The data of a crc record is a seal, which etcd neither writes nor reads.
+	same := func(a, b record) bool {
+		return a.kind == b.kind && (a.kind == wal.CrcType || bytes.Equal(a.data, b.data))
+	}
+	if !slices.EqualFunc(mine.head, theirs.head, same) {
 		t.Errorf("the first records of the log:\nsubject:    %v\netcd:       %v", mine.head, theirs.head)
 	}
 	if !bytes.Equal(mine.metadata, theirs.metadata) {

@@ -59,7 +59,7 @@ std::vector<std::string> PastReport::notes() const {
   if (point && !moment && point->way.database && point->way.revision == point->revision)
     found.push_back("No older database is here, so leases, alarms and users are those of entry " + std::to_string(point->index) + ", which may have come after this revision.");
   for (const recovery::MemberFiles& files : history.members) {
-    if (files.log && !files.log->damage.empty()) found.push_back("The log in " + files.directory + " is damaged: " + files.log->damage + ".");
+    if (files.log && !files.log->damage.empty()) found.push_back("The log in " + files.directory + " " + files.log->damage_text() + ".");
     for (const recovery::DatabaseFacts& database : files.databases)
       if (!database.state.damage.empty()) found.push_back("The database " + database.path + " is damaged, and not used: " + database.state.damage + ".");
   }

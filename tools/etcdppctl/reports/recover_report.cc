@@ -30,7 +30,7 @@ std::string state_of(const MemberFiles& member) {
   const DatabaseFacts* database = member.newest_database();
   if (member.history == MemberFiles::kBlank) add("blank");
   if (!member.log) add("no log");
-  else if (!member.log->damage.empty()) add("damaged log");
+  else if (!member.log->damage.empty()) add(member.log->left_by_crash.empty() ? "damaged log" : member.log->left_by_crash.c_str());
   if (!database) add("no database");
   else if (!database->state.damage.empty()) add("damaged database");
   else if (database->disputed) add("keys differ");
@@ -123,7 +123,7 @@ std::vector<std::string> RecoverReport::damage() const {
   std::vector<std::string> found;
   for (const MemberFiles& member : members) {
     found.insert(found.end(), member.unreadable.begin(), member.unreadable.end());
-    if (member.log && !member.log->damage.empty()) found.push_back("The log of " + member.directory + " is damaged: " + member.log->damage + ".");
+    if (member.log && !member.log->damage.empty()) found.push_back("The log of " + member.directory + " " + member.log->damage_text() + ".");
     for (const DatabaseFacts& database : member.databases) {
       if (!database.state.damage.empty()) found.push_back("The database " + database.path + " is damaged: " + database.state.damage + ".");
       if (member.diverged) found.push_back("The member of " + database.path + " has found its data different from those of a majority.");

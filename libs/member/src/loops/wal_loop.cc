@@ -14,7 +14,8 @@ WalLoop::WalLoop(std::unique_ptr<wal::Wal> log, StorageAcknowledgements& acknowl
       acknowledgements_(acknowledgements),
       snapshots_(snapshots),
       clock_(clock),
-      mailbox_(std::numeric_limits<std::size_t>::max()) {}
+      mailbox_(std::numeric_limits<std::size_t>::max()),
+      seal_at_(log_->needs_seal() ? clock.now() : base::Instant::max()) {}
 
 bool WalLoop::is_awaited(const raft::Message& message) {
   for (const raft::Entry& entry : message.entries)
@@ -40,7 +41,7 @@ void WalLoop::release(wal::SnapshotMarker marker, std::function<void()> released
 
 base::Result<bool> WalLoop::step() {
   awaited_ = false;
-  if (!mailbox_.take(taken_)) return false;
+  if (!mailbox_.take(taken_)) return seal_if_due();
   for (Work& work : taken_) {
     if (auto* message = std::get_if<raft::Message>(&work)) {
       if (message->snapshot) ETCDPP_TRY(install(*message));
@@ -59,6 +60,19 @@ base::Result<bool> WalLoop::step() {
     release.released();
   }
   ETCDPP_TRY(sync_and_acknowledge());
+  ETCDPP_TRY(seal_if_due());
+  return true;
+}
+
+// Later syncs do not move the time, so a busy member sets its alarm, and writes a seal alone, only once per kSealDelay.
+base::Result<bool> WalLoop::seal_if_due() {
+  const base::Instant now = clock_.now();
+  if (now < seal_at()) {
+    if (seal_at() == base::Instant::max() && log_->needs_seal()) seal_at_ = now + kSealDelay;
+    return false;
+  }
+  seal_at_ = base::Instant::max();
+  ETCDPP_TRY(log_->seal());
   return true;
 }
 

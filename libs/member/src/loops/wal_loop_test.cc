@@ -54,5 +54,28 @@ TEST_CASE("log loop: terms, votes, responses and the commit of a conf change do 
   CHECK(log.on_disk() == raft::HardState{2, 7, 2});
 }
 
+TEST_CASE("log loop: an idle log is sealed once, and later syncs do not put that off") {
+  SteppedLog log;
+  CHECK(log.awaited({.entries = {{.term = 1, .index = 2}}}));
+  const base::Instant due = log.clock.now() + WalLoop::kSealDelay;
+  log.clock.advance(WalLoop::kSealDelay / 2);
+  CHECK(log.awaited({.entries = {{.term = 1, .index = 3}}}));
+  CHECK(log.loop.seal_at() == due);
+  log.loop.tick(log.clock.now());
+  CHECK(log.loop.idle());
+
+  log.clock.advance(WalLoop::kSealDelay / 2);
+  log.loop.tick(log.clock.now());
+  REQUIRE_FALSE(log.loop.idle());
+  CHECK(log.loop.log().needs_seal());
+  CHECK(log.loop.step().value());
+  CHECK_FALSE(log.loop.log().needs_seal());
+
+  log.clock.advance(std::chrono::hours(1));
+  log.loop.tick(log.clock.now());
+  CHECK(log.loop.idle());
+  CHECK(log.loop.seal_at() == base::Instant::max());
+}
+
 }  // namespace
 }  // namespace etcdpp::server

@@ -173,10 +173,10 @@ TEST_CASE("dump: one JSON object a line, the verdict last") {
     lines.push_back(nlohmann::json::parse(text.substr(at, end - at)));
     at = end + 1;
   }
-  CHECK(lines.size() == 3 + 7 * 2 + 1);
+  CHECK(lines.size() == 4 + 7 * 3 + 1);
   CHECK(lines[0]["type"] == "crc");
-  CHECK(lines[0]["word"] == "8400000000000004");
-  CHECK(lines[2]["offset"] == 40);
+  CHECK(lines[0]["word"] == "860000000000001a");
+  CHECK(lines[2]["offset"] == 64);
   CHECK(lines.back()["verdict"] == "intact");
   CHECK(lines.back()["last-index"] == 7);
 }
@@ -184,7 +184,7 @@ TEST_CASE("dump: one JSON object a line, the verdict last") {
 TEST_CASE("dump: the last few, frames alone") {
   FaultEnv env;
   make_log(env, some_entries());
-  const std::string last = dump(env, {.last = 2}).text;
+  const std::string last = dump(env, {.last = 3}).text;
   CHECK(has(last, "index=7"));
   CHECK(!has(last, "index=6"));
   CHECK(has(last, "segment " + kFirst));
@@ -275,6 +275,42 @@ TEST_CASE("dump: at every cut and every flipped byte the verdict is what opening
     }
   }
   CHECK(endings[Ending::kDamaged] > 1000);
+  // The last frame is a seal, so zeros before it are never the work of a crash.
+  const std::size_t last_seal = (whole.find_last_not_of('\0') + 8) / 8 * 8 - 40;
+  for (std::size_t at = 0; at < last_seal; at += 8) {
+    CAPTURE(at);
+    const Ending ending = judge(std::string(intact).replace(at, last_seal - at, last_seal - at, '\0'));
+    CHECK(ending == Ending::kDamaged);
+  }
+}
+
+TEST_CASE("dump: seals are shown without their secret") {
+  FaultEnv env;
+  make_log(env, some_entries());
+  const std::string secret = base::hex(base::BytesView(env.contents(kFirst)).substr(14, 4));
+  const std::string json = dump(env, {.style = {.json = true}, .hex = true}).text;
+  CHECK(has(json, R"("payload":{"seal":{"segment":0,"synced-to":0}})"));
+  CHECK(!has(json, "\"hex\":\"" + secret));
+  const std::string text = dump(env, {.hex = true}).text;
+  CHECK(has(text, "seal={segment=0 synced-to=88}"));
+  CHECK(!has(text, "000000  " + secret));
+}
+
+TEST_CASE("dump: a member that writes while its log is read has no damage") {
+  FaultEnv env;
+  const auto log = Wal::create(env, kDir, {11, 22}).value();
+  int reads = 0;
+  env.on_call = [&](FaultEnv::Call call, const std::string&) {
+    // Each of the first reads finds one more entry and its seal.
+    if (call == FaultEnv::Call::kRead && ++reads <= 20) {
+      const raft::Entry entry{.term = 1, .index = static_cast<raft::Index>(reads)};
+      REQUIRE(log->save({}, std::span(&entry, 1)));
+      REQUIRE(log->seal());
+    }
+    return std::optional<std::errc>();
+  };
+  CHECK(dump(env).ending != Ending::kDamaged);
+  CHECK(reads > 5);
 }
 
 TEST_CASE("dump: damaged frames are told from their sound neighbours, and their bytes are kept back") {

@@ -169,20 +169,33 @@ TEST_CASE("salvage: of a log with k damaged frames, all others come back") {
   CHECK(lost > 100);
 }
 
-TEST_CASE("salvage: a whole log comes back byte for byte, but for preallocated zeros") {
+TEST_CASE("salvage: a whole log comes back record for record, but for its seals") {
   base::Random random(3);
   FaultEnv env;
   make_log(env, random);
-  const auto names = env.list(kDir).value();
   CHECK(salvage(env, "/saved").first == Ending::kIntact);
-  CHECK(env.list("/saved").value() == names);
-  for (const std::string& name : names) {
-    const std::string before = env.contents(kDir + "/" + name);
-    const std::string after = env.contents("/saved/" + name);
-    CAPTURE(name);
-    CHECK(before.starts_with(after));
-    CHECK(before.find_first_not_of('\0', after.size()) == std::string::npos);
-  }
+  CHECK(env.list("/saved").value() == env.list(kDir).value());
+  const auto records = [&](const std::string& directory) {
+    std::vector<std::string> found;
+    for (const Frame& frame : frames_of(env, directory))
+      if (frame.type != 4) found.push_back(frame.file.substr(directory.size()) + std::to_string(frame.type) + frame.payload);
+    return found;
+  };
+  CHECK(records("/saved") == records(kDir));
+}
+
+TEST_CASE("salvage: records that only a seal tells of are reported as lost") {
+  base::Random random(3);
+  FaultEnv env;
+  make_log(env, random);
+  const std::vector<Frame> frames = frames_of(env, kDir);
+  const Frame& seal = frames.back();
+  const Frame& state = frames[frames.size() - 2];
+  env.plant(seal.file, env.contents(seal.file).replace(state.offset, state.size, state.size, '\0'));
+  const auto [ending, text] = salvage(env, "/saved");
+  CHECK(ending == Ending::kDamaged);
+  CHECK(text.contains("lost     the frame at byte " + std::to_string(state.offset)));
+  CHECK(text.contains("synced up to byte " + std::to_string(seal.offset)));
 }
 
 TEST_CASE("salvage: a missing segment, and data behind a zeroed page") {
@@ -201,7 +214,7 @@ TEST_CASE("salvage: a missing segment, and data behind a zeroed page") {
   CHECK(ending == Ending::kDamaged);
   CHECK(text.find("missing  entries") != std::string::npos);
   CHECK(verify(env, "/saved") == Ending::kIntact);
-  CHECK(frames_of(env, "/saved").back().payload == before.back().payload);
+  CHECK(frames_of(env, "/saved").back().payload == before[before.size() - 2].payload);  // the last frame was a seal
 }
 
 TEST_CASE("salvage: writes into a new directory only, and leaves the log as it is") {

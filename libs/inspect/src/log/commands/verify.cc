@@ -19,6 +19,9 @@ struct Counts {
   std::uint64_t unchecked = 0;
   std::uint64_t broken = 0;
   std::uint64_t behind_end = 0;
+  std::uint64_t seals = 0;
+  /// The frames after the last seal. Damage to them may pass for a torn tail.
+  std::uint64_t unsealed = 0;
 };
 
 std::string_view base_name(std::string_view path) { return path.substr(path.rfind('/') + 1); }
@@ -66,6 +69,7 @@ void write_text(base::Env& env, const LogFiles& log, const LogWalker& walker, co
   if (counts.unchecked > 0) checksums += fmt::format(", {} could not be checked after a gap", counts.unchecked);
   if (counts.behind_end > 0) checksums += fmt::format("; {} of all frames are after the end of the log", counts.behind_end);
   line("checksums", checksums);
+  line("seals", counts.seals == 0 ? "none" : fmt::format("{}; frames after the last one: {}", counts.seals, counts.unsealed));
   std::string entries = "none";
   if (check.entries() > 0) {
     entries = fmt::format("{} to {}, terms {} to {}", check.first_index(), check.last_index(), check.first_term(), check.last_term());
@@ -100,6 +104,8 @@ void write_json(base::Env& env, const LogFiles& log, const LogWalker& walker, co
   tree.number("unchecked-frames", counts.unchecked);
   tree.number("broken-frames", counts.broken);
   tree.number("frames-behind-end", counts.behind_end);
+  tree.number("seals", counts.seals);
+  tree.number("unsealed-frames", counts.unsealed);
   tree.number("entries", check.entries());
   tree.number("overwritten-entries", check.overwritten());
   if (check.entries() > 0) {
@@ -144,6 +150,9 @@ base::Result<Ending> verify(base::Env& env, std::span<const std::string> paths, 
       const FoundFrame& frame = walker.frame();
       ++(frame.broken() ? counts.broken : frame.verdict == FrameVerdict::kUnchecked ? counts.unchecked : counts.sound);
       if (frame.behind_end) ++counts.behind_end;
+      const bool is_seal = frame.has_record() && wal::seal_in(frame.record, frame.offset);
+      counts.seals += is_seal;
+      counts.unsealed = is_seal ? 0 : counts.unsealed + 1;
     }
     if (style.json) write_json(env, log, walker, counts, output);
     else write_text(env, log, walker, counts, style, output);

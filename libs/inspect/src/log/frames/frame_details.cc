@@ -49,7 +49,8 @@ LogMap::Line line_of(const FoundFrame& frame) {
   line.length = frame.length.length;
   line.broken = frame.broken();
   line.verdict = to_string(frame.verdict);
-  if (frame.has_record()) line.kind = wal::record_type_name(frame.record.type);
+  if (frame.has_record())
+    line.kind = wal::seal_in(frame.record, frame.offset) ? "seal" : wal::record_type_name(frame.record.type);
   const auto entry = entry_in(frame);
   if (!entry) return line;
   line.kind = entry->kind;

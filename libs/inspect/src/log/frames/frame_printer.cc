@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <etcdpp/wal/seal.h>
+
 #include "log/text/payload_text.h"
 #include "log/text/text_out.h"
 #include "write_documents.h"
@@ -28,6 +30,18 @@ bool decodes(const wal::Record& record, const std::optional<EntryView>& entry) {
   std::string unused;
   TreeWriter tree(unused, true);
   return describe_payload(record, entry, true, tree, unused);
+}
+
+// The data of a seal is never shown as it is, because whoever knows its secret can imitate seals in values.
+bool has_hex(const wal::Record& record) { return !record.data.empty() && record.type != static_cast<std::int64_t>(wal::RecordType::kCrc); }
+
+void describe_seal(const FoundFrame& frame, TreeWriter& tree) {
+  const std::optional<wal::Seal> seal = wal::seal_in(frame.record, frame.offset);
+  if (!seal) return;
+  tree.open_object("seal");
+  tree.number("segment", std::uint64_t{seal->sequence});
+  tree.number("synced-to", frame.offset);
+  tree.close_object();
 }
 
 Tone tone_of(FrameVerdict verdict) {
@@ -151,6 +165,7 @@ void FramePrinter::text_frame(const FoundFrame& frame, const std::optional<Entry
     TreeWriter tree(out, false, options_.style.full ? std::string::npos : kTextLimit);
     tree.open_object("");
     decoded = describe_payload(frame.record, entry, may_show(frame, entry), tree, out);
+    describe_seal(frame, tree);
     tree.close_object();
     if (out.size() == before + 2) out.resize(before);
     if (!decoded) append_toned(out, "  payload undecodable", Tone::kBad, color);
@@ -194,12 +209,13 @@ void FramePrinter::json_frame(const FoundFrame& frame, const std::optional<Entry
       tree.open_object("payload");
       const std::size_t opened = out.size();
       decoded = describe_payload(frame.record, entry, may_show(frame, entry), tree, out);
+      describe_seal(frame, tree);
       const bool empty = out.size() == opened;
       tree.close_object();
       if (empty) out.resize(before);
       if (!decoded) out += ",\"payload-undecodable\":true";
     }
-    if (options_.hex && !frame.record.data.empty()) {
+    if (options_.hex && has_hex(frame.record)) {
       if (options_.frames_only) decoded = decodes(frame.record, entry);
       if (may_show(frame, entry) && decoded) tree.word("hex", masked_hex(frame.record, entry));
       else tree.boolean("hex-withheld", true);
@@ -217,7 +233,7 @@ bool FramePrinter::may_show(const FoundFrame& frame, const std::optional<EntryVi
 }
 
 void FramePrinter::hex_rows(const FoundFrame& frame, const std::optional<EntryView>& entry, bool decoded, std::string& out) const {
-  if (frame.record.data.empty()) return;
+  if (!has_hex(frame.record)) return;
   if (!may_show(frame, entry) || !decoded) {
     out += "            these bytes are not shown, because they may contain a password\n";
     return;

@@ -15,6 +15,9 @@ namespace {
 // The type and the checksum take a tag and a value each, the data a tag and a length.
 constexpr std::size_t kMaxHeadSize = 2 + 6 + 1 + proto::kMaxVarintSize;
 constexpr int kSettleTimes = 3;
+// The tag and the length of the data of a seal.
+constexpr base::BytesView kSealTag = "\x1a\x14";
+static_assert(kSealTag[1] == wal::kSealSize);
 
 constexpr std::uint64_t round_up(std::uint64_t value) { return (value + 7) / 8 * 8; }
 
@@ -73,12 +76,15 @@ base::Result<std::optional<FrameWalker::Head>> FrameWalker::read_head(std::uint6
   const auto crc = varint(5);
   if (!crc || *crc > 0xffff'ffffu) return none;
   head.crc = static_cast<std::uint32_t>(*crc);
-  if (head.type == static_cast<std::int64_t>(wal::RecordType::kCrc)) {
-    head.record_size = at;
-  } else if (at < record.size() && record[at] == 0x1a) {
+  const bool is_crc_record = head.type == static_cast<std::int64_t>(wal::RecordType::kCrc);
+  // A crc record without data may be followed directly by a length word that begins like the tag of data.
+  const bool has_data = is_crc_record ? head.word != wal::encode_length_word(at) && record.substr(at).starts_with(kSealTag) : record.substr(at).starts_with('\x1a');
+  if (has_data) {
     ++at;
     const auto length = varint(proto::kMaxVarintSize);
     if (length && *length <= wal::kMaxRecordSize) head.record_size = at + *length;
+  } else if (is_crc_record) {
+    head.record_size = at;
   }
   return std::optional(head);
 }
@@ -138,6 +144,7 @@ base::Result<> FrameWalker::open(SegmentSource& source, bool last_segment) {
   patience_ = 2 * window_.size() + (1 << 20);
   settled_at_ = ~std::uint64_t{0};
   settled_times_ = 0;
+  reread_at_.reset();
   return {};
 }
 
@@ -158,17 +165,16 @@ void FrameWalker::resume(const Bookmark& bookmark) {
 }
 
 base::Result<bool> FrameWalker::next(FoundFrame& frame) {
-  if (!settle_ || !last_segment_ || at_.ended) return find_next(frame);
+  if (at_.ended) return find_next(frame);
   for (;;) {
     const Position before = at_;
     const SegmentEnd end_before = end_;
     const bool damaged_before = damaged_;
     ETCDPP_ASSIGN(const bool found, find_next(frame));
     const bool strange = found ? frame.broken() || frame.behind_end : end_.data_behind.has_value();
-    if (!strange) return found;
-    if (settled_at_ != before.offset) settled_times_ = 0;
-    settled_at_ = before.offset;
-    if (settled_times_++ == kSettleTimes || !settle_()) return found;
+    // A running member may have written the seal, and the frames before it, since the end was read.
+    const bool reread = end_.damage && std::exchange(reread_at_, end_.offset) != end_.offset;
+    if (!reread && !(strange && wait_for_writer(before.offset))) return found;
     at_ = before;
     end_ = end_before;
     damaged_ = damaged_before;
@@ -176,9 +182,18 @@ base::Result<bool> FrameWalker::next(FoundFrame& frame) {
   }
 }
 
-void FrameWalker::end_here() {
-  if (!at_.ended) end_.offset = at_.offset;
-  at_.ended = true;
+bool FrameWalker::wait_for_writer(std::uint64_t offset) {
+  if (!settle_ || !last_segment_) return false;
+  if (std::exchange(settled_at_, offset) != offset) settled_times_ = 0;
+  return settled_times_++ < kSettleTimes && settle_();
+}
+
+base::Result<> FrameWalker::end_here() {
+  if (std::exchange(at_.ended, true)) return {};
+  end_.offset = at_.offset;
+  ETCDPP_ASSIGN(end_.damage, wal::find_damage(wal::SegmentBytes::of(*source_, window_.size()), at_.offset));
+  if (end_.damage) at_.synced_to = end_.damage->synced_to;
+  return {};
 }
 
 base::Result<bool> FrameWalker::find_next(FoundFrame& frame) {
@@ -191,7 +206,7 @@ base::Result<bool> FrameWalker::find_next(FoundFrame& frame) {
       return false;
     }
     if (word_bytes.empty() || (word_bytes.size() < wal::kLengthWordSize && zeros && end_.zero_word)) {
-      end_here();
+      ETCDPP_TRY(end_here());
       at_.done = true;
       break;
     }
@@ -201,13 +216,13 @@ base::Result<bool> FrameWalker::find_next(FoundFrame& frame) {
     if (word_bytes.size() < wal::kLengthWordSize) {
       frame.verdict = FrameVerdict::kShortWord;
       frame.torn = last_segment_;
-      end_here();
+      ETCDPP_TRY(end_here());
       at_.done = true;
       return true;
     }
     frame.word = base::get_le64(word_bytes.data());
     if (frame.word == 0) {
-      end_here();
+      ETCDPP_TRY(end_here());
       end_.zero_word = true;
       ETCDPP_ASSIGN(const std::optional<std::uint64_t> data, find_data(offset));
       if (!data) {
@@ -225,7 +240,9 @@ base::Result<bool> FrameWalker::find_next(FoundFrame& frame) {
       ETCDPP_ASSIGN(at_.offset, find_frame(std::max(offset + 8, *data / 8 * 8)));
       at_.states.forget();
       at_.expected = 0;
-      continue;
+      if (offset >= at_.synced_to) continue;
+      frame.verdict = FrameVerdict::kZeroWord;
+      return true;
     }
 
     frame.length = wal::decode_length_word(frame.word);
@@ -266,7 +283,8 @@ base::Result<bool> FrameWalker::find_next(FoundFrame& frame) {
       return true;
     }
     at_.torn |= frame.torn && !at_.ended;
-    end_here();
+    ETCDPP_TRY(end_here());
+    if (offset < at_.synced_to) frame.torn = false;
     damaged_ = true;
     if (at_.expected != 0) {
       // The next frame is not here, but where the lengths within the previous record end.
@@ -348,7 +366,8 @@ void FrameWalker::check_crc_record(FoundFrame& frame) {
   frame.computed_crc = states.count == 0 ? crc : states.values[0];
   frame.verdict = continues ? FrameVerdict::kOk : FrameVerdict::kCrcMismatch;
   const ChainStates before = states;
-  states.set(crc, continues);
+  // After skipped bytes, nothing confirms the checksum that a seal repeats.
+  states.set(crc, continues && (before.count > 0 || frame.offset == 0));
   if (!continues || unknown) {
     for (std::size_t i = 0; i < before.count; ++i) states.add(before.values[i]);
   }

@@ -7,6 +7,7 @@
 
 #include <etcdpp/wal/file_window.h>
 #include <etcdpp/wal/record.h>
+#include <etcdpp/wal/seal.h>
 
 #include "segment_source.h"
 
@@ -19,7 +20,7 @@ enum class FrameVerdict {
   kUndecodable,  ///< not a record
   kBeyondFile,   ///< the length word leads beyond the end of the file
   kShortWord,    ///< the file ends within a length word
-  kZeroWord,     ///< the length word is 0, which ends the log for every reader, but a complete record follows
+  kZeroWord,     ///< the length word is 0, which ends the log for every reader, but a complete record or a seal follows
 };
 const char* to_string(FrameVerdict verdict);
 
@@ -53,6 +54,8 @@ struct SegmentEnd {
   bool zero_word = false;
   /// The first byte after a zero length word that is not zero.
   std::optional<std::uint64_t> data_behind;
+  /// Set if no crash explains that the frames end at `offset`.
+  std::optional<wal::Damage> damage;
 };
 
 /// Walks through the frames of segments in any state. It does what LogReader does, but continues after damage.
@@ -119,6 +122,7 @@ class FrameWalker {
     bool done = false;
     bool ended = false;  ///< a reader that follows etcd's rules would have stopped
     bool torn = false;
+    std::uint64_t synced_to = 0;  ///< as SegmentEnd::damage says
     ChainStates states;
     // The end of the previous frame according to the lengths within its record. 0 if that agrees with `offset`.
     std::uint64_t expected = 0;
@@ -132,7 +136,9 @@ class FrameWalker {
   base::Result<std::optional<std::uint64_t>> find_data(std::uint64_t from);
   base::Result<bool> read_intact(std::uint64_t offset, FoundFrame& frame);
   base::Result<> step_over(FoundFrame& frame);
-  void end_here();
+  /// Returns whether it has waited, so that the position should be read again.
+  bool wait_for_writer(std::uint64_t offset);
+  base::Result<> end_here();
   void check(FoundFrame& frame);
   void check_crc_record(FoundFrame& frame);
 
@@ -147,6 +153,8 @@ class FrameWalker {
   SegmentEnd end_;
   std::uint64_t settled_at_ = ~std::uint64_t{0};
   int settled_times_ = 0;
+  /// The end that was read once more after wal::find_damage() had objected to it.
+  std::optional<std::uint64_t> reread_at_;
   /// The number of bytes that may still be read without finding a record.
   std::uint64_t patience_ = 0;
 };

@@ -18,7 +18,7 @@ std::string describe_break(const FoundFrame& frame, const std::string& file) {
     case FrameVerdict::kUndecodable: return "a frame without a valid record " + place;
     case FrameVerdict::kBeyondFile: return fmt::format("a frame of {} bytes that continues beyond the end of the file {}", frame.length.length, place);
     case FrameVerdict::kShortWord: return "the file ends within a length word " + place;
-    case FrameVerdict::kZeroWord:
+    case FrameVerdict::kZeroWord: return "a zero length word " + place;
     case FrameVerdict::kOk:
     case FrameVerdict::kUnchecked: break;
   }
@@ -151,6 +151,8 @@ void LogWalker::judge_frame() {
     // All segments except the last have the same size, so the total can be estimated.
     hooks_.progress(reported_, bytes_before_ + walker_.end().file_size * (log_.files.size() - current_));
   }
+  if (const SegmentEnd& end = walker_.end(); end.damage && frame_.offset == end.offset)
+    decide(Ending::kDamaged, end.offset, describe_break(frame_, path()) + "; no crash explains that, because " + end.damage->proof);
   if (frame_.behind_end) return;
   if (frame_.broken()) {
     decide(frame_.torn ? Ending::kTornTail : Ending::kDamaged, frame_.offset, describe_break(frame_, path()));
@@ -187,7 +189,7 @@ void LogWalker::finish() {
       text_ += "; etcd and etcdpp cut the log off there at their next start and keep a copy (etcdpp refuses if its database has applied more)";
       break;
     case Ending::kHiddenData:
-      text_ += "; etcd starts without this data. It is either unsynced data from a crash, or synced data, without which etcdpp refuses to start";
+      text_ += "; no seal follows, so a crash may have left this. etcd and etcdpp start without it (etcdpp refuses if its database has applied more)";
       break;
     case Ending::kContradiction: text_ += "; no start would notice, but an intact member never writes this"; break;
     default: break;

@@ -43,7 +43,7 @@ Fields read(base::BytesView data) {
 }  // namespace
 
 bool has_shape_of_its_type(const wal::Record& record) {
-  if (record.type == static_cast<std::int64_t>(wal::RecordType::kCrc)) return record.data.empty();
+  if (record.type == static_cast<std::int64_t>(wal::RecordType::kCrc)) return true;  // no reader relies on its data
   const Fields f = read(record.data);
   if (!f.ok || f.bytes[1] || f.bytes[2]) return false;
   switch (static_cast<wal::RecordType>(record.type)) {

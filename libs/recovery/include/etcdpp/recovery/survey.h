@@ -78,7 +78,11 @@ struct LogFacts {
   raft::Term first_term = 0;
   /// No record is damaged, but the preallocated zeros after the last one are missing. Later records may be missing too.
   bool may_be_cut = false;
+  /// The verdict of waldump, "torn tail" or "hidden data", if a crash can have left `damage`. Otherwise it is empty.
+  std::string left_by_crash{};
 
+  /// For a log with `damage`: "is damaged: …", or "ends as after a crash (torn tail): …".
+  std::string damage_text() const { return (left_by_crash.empty() ? "is damaged: " : "ends as after a crash (" + left_by_crash + "): ") + damage; }
   std::optional<Place> end() const;
   /// The checksum of an entry's data. It is 0 if the entry is missing, empty, or names a founding member: these tell no two clusters apart.
   std::uint32_t checksum_of(raft::Index index) const;

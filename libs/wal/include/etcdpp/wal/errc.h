@@ -29,7 +29,7 @@ enum class Errc {
   kBadRecord,
   /// The log ends within a frame, as a crash leaves it. repair() cuts off that frame.
   kUnexpectedEof,
-  /// The log ends before an index that was once durable: synced data is missing.
+  /// The log ends before an index that was once durable, or before a seal: synced data is missing.
   kLogEndsEarly,
   /// A snapshot marker has no conf state. etcd would refuse to write it.
   kInvalidMarker,

@@ -16,6 +16,7 @@ namespace etcdpp::wal {
 ///             A word of 0 means that nothing follows in this file (preallocated space).
 ///     Record: protobuf {1 type varint, 2 crc varint, 3 data bytes}; type and crc are always present.
 ///     CRC:    one CRC-32C runs over the data bytes of all records of a log. Each record stores the value after its own data.
+///             The data of a crc record is left out: it is a seal (seal.h), or absent.
 ///
 /// The functions accept any bytes as input, and never read outside their argument.
 

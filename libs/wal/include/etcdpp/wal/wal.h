@@ -39,7 +39,7 @@ struct WriteObserver : std::function<void(std::size_t, base::Duration)> {
 struct Options {
   /// A segment that has grown beyond this size is followed by a new one. Tests use small ones.
   std::uint64_t segment_size = kSegmentSize;
-  /// `--unsafe-no-fsync`: does everything except the fdatasync.
+  /// `--unsafe-no-fsync`: does everything except the fdatasync, and so writes no seals.
   bool unsafe_no_fsync = false;
   base::Logger* logger = &base::null_logger();
   /// Measures writes and syncs. Without it, nothing is measured.
@@ -90,15 +90,16 @@ struct ReadResult {
 /// Errors: after a failed write or sync, every later call returns kPoisoned and does nothing. A failed fsync is never
 /// repeated; the member stops, and reads the log again at its next start. The class follows etcd's server/storage/wal, with two
 /// differences. Type, term and index of entries, and all fields of hard states and markers, are always written, because
-/// etcd 3.7's own dump tool crashes if they are absent. And a log that has lost synced data is refused.
+/// etcd 3.7's own dump tool crashes if they are absent. And a log that has lost synced data is refused. To know
+/// that, the first write after each sync begins with a seal (seal.h).
 ///
 ///     auto log = Wal::create(env, wal_directory(data_dir), {member_id, cluster_id}, options);
 ///     (*log)->append(hard_state, entries);      // buffered, no system call for small batches
 ///     (*log)->sync();                           // one write, one fdatasync; a full segment is followed by a new one
 class Wal {
  public:
-  /// Creates a log in `directory`, which must be absent or empty. When this returns, the log is complete and durable. A
-  /// crash before that leaves only `<directory>.tmp`, which the next call removes. If anything else has that name, it stays.
+  /// Creates a log in `directory`, which must be absent or empty, and may be a link or a mount point. When this returns,
+  /// the log is complete and durable. A crash before that leaves only `0.tmp` in it, which the next call removes.
   static base::Result<std::unique_ptr<Wal>> create(base::Env& env, const std::string& directory, const Metadata& metadata,
                                                    Options options = {});
 
@@ -108,7 +109,8 @@ class Wal {
   /// The cached pages of the last segment are dropped first, so the data that is read comes from the device, or was
   /// never acknowledged. The file and the directory are synced before this returns, so raft can rely on all of it. All
   /// segments from `start` on are locked. The error is kLocked if another process has locked them. If the last segment
-  /// has no record (it is empty, or has only zeros), it is renamed to `.broken`, and the log ends before it.
+  /// has no record (it is empty, or has only zeros), it is renamed to `.broken`, and the log ends before it. If it has no
+  /// seals, because etcd or an earlier release has begun it, the log goes on in a new segment.
   static base::Result<Opened> open(base::Env& env, const std::string& directory, const SnapshotMarker& start,
                                    OpenOptions open_options = {}, Options options = {});
 
@@ -129,6 +131,13 @@ class Wal {
   /// full.
   base::Result<> sync();
 
+  /// Whether the seal of the last sync is not in the file yet. It is written with the next records, or by seal().
+  bool needs_seal() const;
+
+  /// Writes that seal and whatever is in the buffer, without a sync. Call it soon after a sync that no records follow.
+  /// Until then, damage to the last records passes for a torn tail.
+  base::Result<> seal();
+
   /// Calls append(), and then sync() if needs_sync() is true. This is etcd's Save.
   base::Result<> save(const raft::HardState& hard_state, std::span<const raft::Entry> entries);
 
@@ -143,7 +152,7 @@ class Wal {
   /// Unlocks the segments that are not needed to read the log from `index` on. purge_segments() may then delete them.
   base::Result<> release_to(std::uint64_t index);
 
-  /// Writes what is in the buffer, syncs and closes the files. The destructor closes them without writing, like a
+  /// Writes what is in the buffer, syncs, seals and closes the files. The destructor closes them without writing, like a
   /// crash.
   base::Result<> close();
 
@@ -168,12 +177,17 @@ class Wal {
                                         const OpenOptions& open_options, const Options& options);
 
   base::Result<> go_on_without(const OpenOptions& open_options, std::uint64_t end_index, ReadResult& read);
+  base::Result<> go_on_with_seals();
   base::Result<> append_record(RecordType type, base::BytesView head, base::BytesView payload);
+  base::Result<> append_seal();
+  base::Result<> append_frame(RecordType type, base::BytesView head, base::BytesView payload);
   base::Result<> append_entry(const raft::Entry& entry);
   base::Result<> append_hard_state(const raft::HardState& hard_state);
   base::Result<> append_heads();
   base::Result<> flush_and_sync();
   base::Result<> cut();
+  base::Result<> end_segment();
+  base::Result<> begin_segment(Preallocator::Prepared prepared);
   base::Result<> guard(base::Result<> outcome);
 
   base::Env& env_;
@@ -193,6 +207,12 @@ class Wal {
   raft::HardState last_state_;
   /// The index of the last conf-change entry, until a hard state commits it. It is 0 if there is none.
   std::uint64_t uncommitted_change_ = 0;
+  /// The secret of the last segment, if that gets seals, and the end of its last seal.
+  std::optional<std::uint64_t> secret_;
+  std::uint64_t seal_end_ = 0;
+  /// Whether the last frame is a seal, and whether the next one must be.
+  bool sealed_ = false;
+  bool seal_due_ = false;
   bool must_sync_ = false;
   bool poisoned_ = false;
 };
@@ -210,7 +230,7 @@ base::Result<Metadata> read_metadata(base::Env& env, const std::string& director
 
 /// The markers at or below the commit index of the last hard state, the oldest first. It reads every segment without
 /// locks. The newest segment is read from the device, because a failed sync may have left other data in the page cache. A torn tail
-/// is tolerated, but not a wrong checksum.
+/// is tolerated, but no damage.
 base::Result<std::vector<SnapshotMarker>> valid_snapshots(base::Env& env, const std::string& directory);
 
 /// The last marker of valid_snapshots(), or one with index 0 if there is none. It reads the log in the same way, but
@@ -238,6 +258,10 @@ base::Result<ReadResult> read_all(base::Env& env, const std::string& directory, 
 /// Cuts a torn tail off the last segment, and keeps a copy as `<segment>.broken`. Returns whether there was one. If
 /// there is damage that no crash explains, this fails and changes nothing.
 base::Result<bool> repair(base::Env& env, const std::string& directory, base::Logger& logger = base::null_logger());
+
+/// `--force-truncate-wal`: does the same where repair() would report kLogEndsEarly, because a seal follows the broken
+/// frame. The records after that frame are lost. Call it before find_start(), which refuses such a log.
+base::Result<bool> cut_off_damage(base::Env& env, const std::string& directory, base::Logger& logger = base::null_logger());
 
 /// Deletes the oldest segments until `keep` are left, but none that a running log holds. 0 keeps all. Returns the
 /// number of deleted segments.

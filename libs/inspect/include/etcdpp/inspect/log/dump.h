@@ -28,13 +28,13 @@ namespace etcdpp::inspect::log {
 /// `paths` are data directories, log directories or single segments. Consecutive segments of one directory form one
 /// log. An error means that nothing could be read at all.
 
-/// How a log ends, and so what etcd would do with it at a start. The values are the exit codes of the process.
+/// How a log ends, and so what a member would do with it at a start. The values are the exit codes of the process.
 enum class Ending {
   kIntact = 0,         ///< at a frame length of zero or at the end of the file, with nothing after it
   kUnreadable = 1,     ///< the device could not read a part of it; the rest is reported
   kTornTail = 3,       ///< within a frame, as after a crash: etcd and etcdpp cut it off at their next start
-  kDamaged = 4,        ///< a broken frame that no crash explains, or missing records: etcd and etcdpp do not start
-  kHiddenData = 5,     ///< at a frame length of zero, but data follows: etcd starts and loses that data
+  kDamaged = 4,        ///< a broken frame that no crash explains, or missing records: etcdpp does not start
+  kHiddenData = 5,     ///< at a frame length of zero, but data without a seal follows: a start loses that data
   kContradiction = 6,  ///< all frames are valid, but records contradict each other; a starting member would not notice
   kParts = 7,          ///< diff(): the two logs have different entries at one index
 };

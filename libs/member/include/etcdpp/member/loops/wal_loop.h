@@ -56,6 +56,14 @@ class WalLoop {
   base::Result<bool> step();
   /// Whether nobody waits for a step. A new commit index alone goes into the log with the next entries.
   bool idle() const { return !awaited_.load(); }
+  /// The next write seals what the last sync has made durable (wal/seal.h). If none has come by this time, the loop
+  /// needs a step for the seal alone. It is Instant::max() while there is nothing to seal.
+  base::Instant seal_at() const { return seal_at_.load(std::memory_order_relaxed); }
+  static constexpr base::Duration kSealDelay = std::chrono::milliseconds(80);
+  /// Ends idle() if seal_at() has come. Threads: any.
+  void tick(base::Instant now) {
+    if (now >= seal_at()) awaited_ = true;
+  }
   /// Whether a snapshot from another member waits to be installed. That takes longer than an append.
   bool snapshot_waits() const { return snapshot_waits_.load(std::memory_order_acquire); }
 
@@ -77,6 +85,8 @@ class WalLoop {
   bool is_awaited(const raft::Message& message);
   base::Result<> install(raft::Message& message);
   base::Result<> sync_and_acknowledge();
+  /// Returns whether it has written a seal.
+  base::Result<bool> seal_if_due();
 
   const std::unique_ptr<wal::Wal> log_;
   StorageAcknowledgements& acknowledgements_;
@@ -85,6 +95,7 @@ class WalLoop {
   base::Mailbox<Work> mailbox_;
   std::atomic<base::Duration::rep> recent_sync_{0};
   std::atomic<base::Instant> synced_at_{};
+  std::atomic<base::Instant> seal_at_;
   std::atomic<bool> snapshot_waits_{false};
   std::atomic<bool> awaited_{false};
   std::atomic<bool> segment_full_{false};
