@@ -1,8 +1,10 @@
 // Reads a log or a .snap file with arbitrary contents. All functions of waldump must end, and agree with the reader of
 // a start. salvage() must write a valid log.
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdlib>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,6 +46,30 @@ std::string framed(std::string_view data, int type, std::uint32_t& crc) {
   return std::string(word, 8) + record;
 }
 
+// A member writes the bytes as values, and seals them. Then the first bytes say which others are overwritten, and with
+// what. If a seal is left after them, a start must find every entry, or refuse.
+void damage_sealed_log(test::FaultEnv& env, std::string_view bytes) {
+  constexpr std::size_t kOrderSize = 4;
+  if (bytes.size() < kOrderSize) return;
+  const auto number = [&](std::size_t at) -> std::size_t { return static_cast<unsigned char>(bytes[at]); };
+  auto log = wal::Wal::create(env, kDir, {11, 22}, {.segment_size = 1 << 14}).value();
+  raft::Index entries = 0;
+  for (std::size_t at = kOrderSize; at < std::min<std::size_t>(bytes.size(), 2000); at += 1 + 4 * number(at)) {
+    const raft::Entry entry{.term = 1, .index = ++entries, .data = base::SharedBytes(bytes.substr(at, 4 * number(at)))};
+    require(log->save({}, std::span(&entry, 1)).has_value());
+  }
+  const std::uint64_t last_seal = log->tail_offset();
+  require(log->close().has_value());
+
+  std::string file = env.contents(kFirst);
+  const std::size_t at = (number(0) << 8 | number(1)) % file.size() / wal::kLengthWordSize * wal::kLengthWordSize;
+  std::string damage(bytes.substr(kOrderSize, 1 + number(2) % wal::kLengthWordSize));
+  if (number(3) % 2 == 0) damage.assign((1 + number(2)) * wal::kLengthWordSize, '\0');
+  env.plant(kFirst, file.replace(at, damage.size(), damage));
+  const auto read = wal::read_all(env, kDir, {});
+  if (read && at + damage.size() <= last_seal) require(read->entries.size() == entries);
+}
+
 // `question`: one of eight, since each reads the log anew.
 void ask(test::FaultEnv& env, unsigned question) {
   const std::vector<std::string> paths = {"/d"};
@@ -80,6 +106,7 @@ void ask(test::FaultEnv& env, unsigned question) {
   const auto opened = wal::Wal::open(env, kDir, {});
   if (!opened) require(opened.error().message().find("waldump --verify") != std::string::npos);
   if (opened && opened->read.repaired) require(*verdict == Ending::kTornTail || *verdict == Ending::kDamaged);
+  if (!opened && opened.error().message().contains("a seal proves")) require(*verdict == Ending::kDamaged);
   if (*verdict == Ending::kTornTail) require(opened.has_value() && opened->read.repaired);
 }
 
@@ -92,6 +119,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (data[0] % 4 == 0) {
     env.plant(kSnap, std::string(bytes));
     static_cast<void>(wal::read_snapshot_file(env, kSnap));
+    return 0;
+  }
+  if (data[0] >= 192) {
+    damage_sealed_log(env, bytes);
+    if (env.exists(kFirst)) ask(env, data[0] / 4 % 8);
     return 0;
   }
   std::string file(bytes);

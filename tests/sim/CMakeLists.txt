@@ -2,10 +2,10 @@
 add_executable(etcdpp_sim
   checkers/acknowledged.cc checkers/buckets.cc checkers/hashes.cc checkers/leases.cc checkers/log.cc checkers/membership.cc checkers/order.cc
   checkers/queues.cc checkers/reads.cc checkers/state.cc checkers/state_sums.cc checkers/watches.cc
-  clients.cc cluster.cc disk.cc durable_log.cc faults.cc machine.cc main.cc members_by_log.cc model.cc network.cc operator.cc reduction.cc replay.cc simulation.cc snapshot_port.cc system_calls.cc tuning.cc
+  clients.cc cluster.cc disk.cc durable_log.cc faults.cc log_damage.cc machine.cc main.cc members_by_log.cc model.cc network.cc operator.cc reduction.cc replay.cc simulation.cc snapshot_port.cc system_calls.cc tuning.cc
   watchers.cc failover.cc process_ends.cc member_settings.cc state_watches.cc users.cc checkers/users.cc)
 target_link_libraries(etcdpp_sim PRIVATE etcdpp_options etcdpp_member_with_bugs etcdpp_datadir_with_bugs etcdpp_state_with_bugs
-  etcdpp_raft_with_bugs etcdpp_test_support etcdpp::server fmt::fmt ${CMAKE_DL_LIBS})
+  etcdpp_raft_with_bugs etcdpp_wal_with_bugs etcdpp_test_support etcdpp::server fmt::fmt ${CMAKE_DL_LIBS})
 target_include_directories(etcdpp_sim PRIVATE .)
 # LMDB must use the system calls that system_calls.cc defines.
 set_target_properties(etcdpp_sim PROPERTIES ENABLE_EXPORTS ON RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin" UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 4)
@@ -23,6 +23,12 @@ set_tests_properties(sim_users sim_cluster_users PROPERTIES LABELS sim TIMEOUT 6
 add_test(NAME sim_settings COMMAND etcdpp_sim --different-settings --seeds 15 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 add_test(NAME sim_settings_finds_local-setting-in-sum COMMAND etcdpp_sim --different-settings --seeds 30 --bug local-setting-in-sum WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 set_tests_properties(sim_settings sim_settings_finds_local-setting-in-sum PROPERTIES LABELS sim TIMEOUT 600)
+add_test(NAME sim_damage COMMAND etcdpp_sim --damage --seeds 50 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+set_tests_properties(sim_damage PROPERTIES LABELS sim TIMEOUT 600)
+foreach(bug broken-frame-is-torn zero-word-is-end seal-before-sync seal-in-value)
+  add_test(NAME sim_damage_finds_${bug} COMMAND etcdpp_sim --damage --seeds 400 --bug ${bug} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+  set_tests_properties(sim_damage_finds_${bug} PROPERTIES LABELS sim TIMEOUT 600)
+endforeach()
 # Known bugs that the runs must find. Some need a rare order of events, so the search begins shortly before a run that finds them.
 function(etcdpp_add_known_bug bug first)
   add_test(NAME sim_cluster_finds_${bug} COMMAND etcdpp_sim --cluster --from ${first} --seeds 30 --bug ${bug} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include <classic_bugs.h>
+#include <log_bugs.h>
 
 #include <etcdpp/state/known_bugs.h>
 
@@ -21,15 +22,16 @@ enum class Bug {
   kStaleRead,         ///< a leader answers linearizable reads without asking the others whether it still leads
 };
 
-/// A known bug that a run must find. It is in one of three places.
+/// A known bug that a run must find. It is in one of four places.
 struct NamedBug {
   std::string_view name;
   Bug here = Bug::kNone;
   server::KnownBug in_server = server::KnownBug::kNoBug;
   raft::ClassicBug in_raft = raft::ClassicBug::kNoBug;
+  wal::KnownBug in_wal = wal::KnownBug::kNoBug;
 };
 
-inline constexpr std::array<NamedBug, 15> kNamedBugs = {{
+inline constexpr std::array<NamedBug, 19> kNamedBugs = {{
     {"unsynced-log", Bug::kUnsyncedLog},
     {"unsynced-database", Bug::kUnsyncedDatabase},
     {"unsynced-names", Bug::kUnsyncedNames},
@@ -45,15 +47,20 @@ inline constexpr std::array<NamedBug, 15> kNamedBugs = {{
     {"local-setting-in-sum", {}, server::KnownBug::kLocalSettingInSum},
     {"vote-before-durable", {}, {}, raft::ClassicBug::kVoteRequestBeforeDurable},
     {"apply-before-durable", {}, {}, raft::ClassicBug::kApplyBeforeDurable},
+    {"broken-frame-is-torn", {}, {}, {}, wal::KnownBug::kBrokenFrameIsTorn},
+    {"zero-word-is-end", {}, {}, {}, wal::KnownBug::kZeroWordIsEnd},
+    {"seal-before-sync", {}, {}, {}, wal::KnownBug::kSealBeforeSync},
+    {"seal-in-value", {}, {}, {}, wal::KnownBug::kSealInValue},
 }};
 
-/// Puts the bug of this name back into the server and raft, for the rest of the process. Returns the part that a run must
+/// Puts the bug of this name back into the server, raft or the log, for the rest of the process. Returns the part that a run must
 /// put back itself, or nothing if there is no such bug.
 inline std::optional<Bug> put_back(std::string_view name) {
   for (const NamedBug& known : kNamedBugs) {
     if (known.name != name) continue;
     server::known_bug = known.in_server;
     raft::classic_bug = known.in_raft;
+    wal::known_bug = known.in_wal;
     return known.here;
   }
   return {};

@@ -76,8 +76,8 @@ std::string Clients::range_end(const std::string& key) {
 // All values are different, so each value identifies the request that put it.
 std::string Clients::value() {
   std::string value = fmt::format("v{}", history_.writes.size());
-  value.resize(value.size() + random_.below(tuning_.largest_value + 1), '.');
-  return value;
+  const std::size_t size = random_.below(tuning_.largest_value + 1);
+  return value + (fill_values ? "." + fill_values(size) : std::string(size, '.'));
 }
 
 std::int64_t Clients::lease() {

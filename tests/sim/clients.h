@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,9 @@ class Clients {
   /// `clock` is that of the world.
   Clients(const Tuning& tuning, base::Random& random, const base::Clock& clock, Executor& executor, History& history, Trace& trace)
       : tuning_(tuning), random_(random), clock_(clock), executor_(executor), history_(history), trace_(trace), busy_(tuning.clients) {}
+
+  /// If it is set, it returns at most `size` bytes with which a value is filled.
+  std::function<std::string(std::size_t size)> fill_values;
 
   void connect(server::Member& member) { member_ = &member; }
   /// The member has ended. No client waits any more.

@@ -96,7 +96,13 @@ Disk::Disk(std::uint64_t seed, std::string directory, Trace& trace) : image_(see
   for (std::filesystem::path at = directory_; at != at.root_path(); at = at.parent_path())
     if (!image_.sync_directory(at.parent_path())) give_up(at);
   image_.on_call = [this](Call call, const std::string& path) { return on_call(call, path); };
+  if (all_disks.empty()) kernel_random() = base::Random(~seed);
   all_disks.push_back(this);
+}
+
+base::Random& Disk::kernel_random() {
+  static base::Random random(0);
+  return random;
 }
 
 Disk::~Disk() {

@@ -80,6 +80,8 @@ class Disk final : public base::Env {
   };
   static Database database(int descriptor);
   static bool any();
+  /// The random numbers of the kernel. The seed of the first disk of a run decides them.
+  static base::Random& kernel_random();
   /// Returns 0 or errno.
   int write(base::File& file, int descriptor, const void* data, std::size_t size, std::uint64_t offset);
   int sync(base::File& file);

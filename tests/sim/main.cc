@@ -26,6 +26,7 @@ constexpr std::string_view kUsage =
     "  --cluster         runs with clusters of up to seven members, and not with one member\n"
     "  --different-settings  the same, but each member has settings of its own, and gets others at each start\n"
     "  --users           the clients also change users and roles, and write as several users\n"
+    "  --damage          with one member: its log is damaged before some starts, and values contain copies of it\n"
     "  --seeds N         runs N seeds (200), S, S + K, S + 2K... (1, 1)\n"
     "  --verify-every K  runs every K-th seed twice: both traces must be the same (10; 0: none)\n"
     "  --bug NAME        puts a known bug back, and success is to find it; bug.h has the names\n"
@@ -46,6 +47,7 @@ struct Arguments {
   bool shrink = false;
   bool different_settings = false;
   bool users = false;
+  bool damage = false;
   sim::Reduction reduction{};
 };
 
@@ -69,8 +71,8 @@ Arguments parse(int argc, char** argv) {
       (name == "--cluster" ? arguments.cluster : arguments.shrink) = true;
       continue;
     }
-    if (name == "--users") {
-      arguments.users = true;
+    if (name == "--users" || name == "--damage") {
+      (name == "--users" ? arguments.users : arguments.damage) = true;
       continue;
     }
     if (name == "--failover") {
@@ -107,6 +109,7 @@ Arguments parse(int argc, char** argv) {
     else if (name == "--seed") arguments.one = true, arguments.from = number, arguments.seeds = 1, arguments.verify_every = 0;
     else refuse("no flag: " + std::string(name));
   }
+  if (arguments.damage && arguments.cluster) refuse("--damage is for one member");
   return arguments;
 }
 
@@ -119,7 +122,7 @@ std::string commit() {
 }
 
 sim::Outcome run(const Arguments& arguments, std::uint64_t seed, const std::string& directory) {
-  if (!arguments.cluster) return sim::Simulation({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug, .users = arguments.users}).run();
+  if (!arguments.cluster) return sim::Simulation({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug, .users = arguments.users, .damage = arguments.damage}).run();
   return sim::Cluster({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug, .reduction = arguments.reduction,
                        .different_settings = arguments.different_settings, .users = arguments.users}).run();
 }
@@ -137,6 +140,7 @@ void print_violations(const Arguments& arguments, std::uint64_t seed, const sim:
   for (std::size_t i = 0; i < outcome.violations.size() && i < 5; ++i) std::printf("  %s\n", outcome.violations[i].c_str());
   std::string flags = (arguments.cluster ? " --cluster --seed " : " --seed ") + std::to_string(seed) + reduction.flags();
   if (arguments.different_settings) flags += " --different-settings";
+  if (arguments.damage) flags += " --damage";
   if (arguments.users) flags += " --users";
   if (!arguments.bug_name.empty()) flags += " --bug " + arguments.bug_name;
   std::printf("  see it again: etcdpp_sim%s\n", flags.c_str());

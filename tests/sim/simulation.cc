@@ -6,6 +6,7 @@
 #include <array>
 
 #include "checkers/checkers.h"
+#include "log_damage.h"
 #include "printed_log.h"
 #include "replay.h"
 
@@ -43,6 +44,13 @@ Simulation::Simulation(const Options& options)
   config_.compaction_batch_limit = tuning_.compaction_batch_limit;
   config_.max_wals = 1;
   config_.max_snapshots = 1;
+  if (options.damage) {
+    clients_.fill_values = [this](std::size_t size) {
+      std::string copy;
+      disk_.observe([&](base::Env& env) { copy = end_of_log(env, config_.effective_wal_dir(), size); });
+      return copy;
+    };
+  }
 }
 
 Simulation::~Simulation() = default;
@@ -58,10 +66,14 @@ Outcome Simulation::run() {
     const Life life(random_, last);
     trace_.line(fmt::format("life {}: ends {}, steps {}, last call {}, failing call {}", n, static_cast<int>(life.end), life.steps,
                             life.last_call, life.failing_call));
+    // The disk does not fail during such a start, or nobody would know whether the member has refused the log.
+    const bool damages = options_.damage && !random_.one_in(4);
+    bool opened = damages && open_damaged();
     if (life.last_call != 0) disk_.lose_power_at_call(life.last_call);
     if (life.failing_call != 0) disk_.fail_call(life.failing_call);
     ++lives_;
-    if (open() && recover()) {
+    if (!damages) opened = open();
+    if (opened && recover()) {
       insert_bug();
       serve(life);
       if (last && violations_.empty()) settle();
@@ -85,6 +97,8 @@ Outcome Simulation::run() {
           violations_,
           {{"lives", lives_},
            {"starts checked", recoveries_},
+           {"damaged logs", damaged_logs_},
+           {"refused logs", refused_logs_},
            {"writes", history_.writes.size()},
            {"answered writes", static_cast<std::uint64_t>(std::ranges::count_if(history_.writes, &Write::answered))},
            {"reads", history_.reads.size()},
@@ -101,7 +115,19 @@ void Simulation::insert_bug() {
   if (options_.bug == Bug::kUnsyncedDatabase) disk_.ignore_database_syncs();
 }
 
-bool Simulation::open() {
+bool Simulation::open_damaged() {
+  std::optional<LogDamage> damage;
+  disk_.observe([&](base::Env& env) { damage = LogDamage::inflict(env, config_.effective_wal_dir(), random_); });
+  if (!damage) return open();
+  trace_.line(damage->description());
+  ++damaged_logs_;
+  if (open(true)) return true;
+  ++refused_logs_;
+  disk_.observe([&](base::Env& env) { damage->undo(env); });
+  return open();
+}
+
+bool Simulation::open(bool may_refuse) {
   server::Member::Options options{.config = config_,
                                   .env = disk_,
                                   .clock = clock_,
@@ -116,7 +142,7 @@ bool Simulation::open() {
   auto opened = server::Member::open(std::move(options));
   if (!opened) {
     trace_.line("member does not open");
-    if (!disk_.has_failed()) violate("the member does not open: " + opened.error().message());
+    if (!disk_.has_failed() && !may_refuse) violate("the member does not open: " + opened.error().message());
     return false;
   }
   member_ = std::move(*opened);

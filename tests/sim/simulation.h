@@ -34,13 +34,18 @@ class Simulation {
     Bug bug = Bug::kNone;
     /// See Tuning::users.
     bool users = false;
+    /// The log is damaged before some starts, and values contain copies of it.
+    bool damage = false;
   };
   explicit Simulation(const Options& options);
   ~Simulation();
   Outcome run();
 
  private:
-  bool open();
+  /// A refusal is a violation, unless the disk has failed or `may_refuse` is set.
+  bool open(bool may_refuse = false);
+  /// Damages the log first. If the member refuses it, the damage is undone, and the member is started again.
+  bool open_damaged();
   /// Returns true when the member serves clients and has passed the checks.
   bool recover();
   void serve(const Life& life);
@@ -78,6 +83,8 @@ class Simulation {
   std::uint64_t lives_ = 0;
   std::uint64_t recoveries_ = 0;
   std::uint64_t defragmentations_ = 0;
+  std::uint64_t damaged_logs_ = 0;
+  std::uint64_t refused_logs_ = 0;
 };
 
 }  // namespace etcdpp::sim

@@ -4,6 +4,7 @@
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/random.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -100,6 +101,14 @@ ETCDPP_EXPORTED int msync(void* at, size_t size, int flags) {
   static const auto real = next<int (*)(void*, size_t, int)>("msync");
   if (Disk::any()) return fail(ENOTSUP);
   return real(at, size, flags);
+}
+
+// The secrets of seals come from the kernel. They decide about checksums, and so about sizes, once a value contains one.
+ETCDPP_EXPORTED ssize_t getrandom(void* buffer, size_t size, unsigned flags) {
+  static const auto real = next<ssize_t (*)(void*, size_t, unsigned)>("getrandom");
+  if (!Disk::any()) return real(buffer, size, flags);
+  for (size_t i = 0; i < size; ++i) static_cast<char*>(buffer)[i] = static_cast<char>(Disk::kernel_random().next());
+  return static_cast<ssize_t>(size);
 }
 
 }  // extern "C"
