@@ -241,10 +241,11 @@ base::Result<> Server::Running::open_member(Options& options, bool is_new) {
   if (!options.peers) {
     ETCDPP_ASSIGN(tls_.peers, step("listener failed", load_peer_tls(config, is_new && !discovery.srv.empty(), options.env, logger_)));
     network_ = std::make_unique<PeerNetwork>(config_, tls_.peers, core_, options.clock, logger_);
-    ETCDPP_TRY(step("listener failed", network_->bind()));
+    // Members that start together ask each other. At a port that is bound and not served yet, they would wait in vain.
     if (is_new) {
       ETCDPP_ASSIGN(joining, step("discovery failed", ask_cluster(config, tls_.peers, options.clock, logger_)));
     }
+    ETCDPP_TRY(step("listener failed", network_->bind()));
     if (joining) network_->add_members(joining->others);
   }
   ETCDPP_ASSIGN(member_, Member::open({
