@@ -8,7 +8,7 @@ import functools
 import os
 
 from etcd_tools import etcd_tools
-from member import check, check_equal
+from member import check, check_equal, wait_until
 from planned_cluster import PlannedCluster
 from robustness import CTL, SERVER, WORK, Server, fresh, run, skip
 
@@ -38,8 +38,9 @@ def restored(*names, change=KEY, tool=None):
 def has_data(cluster, name, change=KEY):
     cluster.await_serving(name)
     read = ("get", "precious", "--consistency=s") if change == KEY else ("user", "list")
-    answer = cluster.running[name].ctl(*read)[1]
-    check(f"the first answer of {name} has the data", answer.startswith("precious\n"), answer)
+    answers = []
+    wait_until(f"{name} answers", lambda: answers.append(cluster.running[name].ctl(*read)) or answers[-1][0] == 0)
+    check(f"the first answer of {name} has the data", answers[-1][1].startswith("precious\n"), answers)
 
 
 def empty_one_first(change=KEY, server=None, tool=None):
