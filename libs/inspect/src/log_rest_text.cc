@@ -52,7 +52,7 @@ std::optional<LogRest::Remedy> LogRest::remedy(base::Env& env) const {
 std::string LogRest::warning(base::Env& env) const {
   const std::string missing = shortfall();
   if (missing.empty()) return {};
-  const std::string text = "this answer may lack acknowledged writes: " + missing + ".";
+  std::string text = "this answer may lack acknowledged writes: " + missing + ".";
   if (log_directory.empty())
     return text + "\nIf the log is elsewhere, `mvccdump export --wal-dir` applies it to a copy.";
   if (in_use) return text + "\nThe running member commits them within seconds.";

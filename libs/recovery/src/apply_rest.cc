@@ -8,7 +8,8 @@ namespace etcdpp::recovery {
 
 base::Result<std::string> apply_rest(base::Env& env, const inspect::database::LogRest& rest, raft::Index last,
                                      const std::string& scratch, base::ProgressBar& progress) {
-  const std::string copy = scratch + "/copy.db", working = scratch + "/working";
+  std::string copy = scratch + "/copy.db";
+  const std::string working = scratch + "/working";
   const bool is_empty = rest.database_index == 0;
   if (!is_empty) ETCDPP_TRY(inspect::database::export_file(env, rest.file, copy, false, progress));
   progress.begin("applying the log", 0);
