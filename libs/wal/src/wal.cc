@@ -101,7 +101,10 @@ base::Result<> Wal::append_heads() {
 }
 
 base::Result<> Wal::guard(base::Result<> outcome) {
-  if (!outcome) poisoned_ = true;
+  if (outcome) return outcome;
+  poisoned_ = true;
+  // The error has the name that the file had while it was prepared.
+  outcome.error().context += ", while " + directory_ + "/" + tail_name() + " was written";
   return outcome;
 }
 

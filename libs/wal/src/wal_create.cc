@@ -74,7 +74,9 @@ base::Result<std::unique_ptr<Wal>> Wal::create(base::Env& env, const std::string
   if (!durable) {
     // Nobody may take this for a log, because the next crash may remove it.
     static_cast<void>(env.remove(written ? finished : unfinished));
-    return base::Error(durable.error().code, durable.error().context + ", while " + finished + " was created");
+    base::Error error = durable.error();
+    if (!error.context.contains(finished)) error.context += ", while " + finished + " was created";
+    return error;
   }
   wal->preallocator_ = std::make_unique<Preallocator>(env, directory, wal->options_.segment_size);
   wal->options_.logger->info("created a new WAL segment", {{"path", finished}});

@@ -103,8 +103,8 @@ def floods():
 
 def main():
     fails("fdatasync-EIO", "fdatasync:error=EIO:when=3", ["Input/output error"])
-    fails("write-EIO", "pwrite64:error=EIO:when=3", ["Input/output error"])
-    fails("write-ENOSPC", "pwrite64:error=ENOSPC:when=3", ["No space left on device"])
+    fails("write-EIO", "pwrite64:error=EIO:when=6", ["Input/output error"])
+    fails("write-ENOSPC", "pwrite64:error=ENOSPC:when=6", ["No space left on device"])
     hangs()
     floods()
 
