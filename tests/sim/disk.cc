@@ -120,6 +120,7 @@ std::optional<std::errc> Disk::on_call(Call call, const std::string& path) {
   line += ' ';
   line += std::string_view(path).substr(std::min(path.size(), directory_.size()));
   if (n >= power_off_at_) off_ = true;
+  if (call == Call::kSyncData && path.ends_with(".wal") && log_syncs_left_-- == 0) off_ = true;
   const bool fails = n == fail_at_;
   failed_ |= fails;
   if (off_) line += ": no power";
@@ -215,7 +216,7 @@ int Disk::resize(base::File& file, std::uint64_t size) { return file.truncate(si
 
 void Disk::restart(Restart how, test::FaultEnv::Loss loss) {
   std::erase_if(known_files, [this](const auto& item) { return !item.second.disk || item.second.disk == this; });
-  power_off_at_ = fail_at_ = UINT64_MAX;
+  cancel_faults();
   off_ = failed_ = ended_ = false;
   if (how == Restart::kPowerLost) image_.crash(loss);
   else image_.kill();

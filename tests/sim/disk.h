@@ -43,10 +43,12 @@ class Disk final : public base::Env {
   /// The power fails at the n-th call from now on. That call and all later ones fail, and nothing more reaches the
   /// disk.
   void lose_power_at_call(std::uint64_t n) { power_off_at_ = calls_ + n; }
+  /// The same at the n-th sync of a segment from now on, when its records are written but not durable.
+  void lose_power_at_log_sync(std::uint64_t n) { log_syncs_left_ = n; }
   /// Only the n-th call from now on fails, with EIO.
   void fail_call(std::uint64_t n) { fail_at_ = calls_ + n; }
   /// Nothing more will fail, unless it has already.
-  void cancel_faults() { power_off_at_ = fail_at_ = UINT64_MAX; }
+  void cancel_faults() { power_off_at_ = fail_at_ = log_syncs_left_ = UINT64_MAX; }
   void lose_power_now() { off_ = true; }
   /// The process has ended, so what its objects do while they are destroyed does not reach the disk.
   void end_process() { ended_ = true; }
@@ -99,6 +101,7 @@ class Disk final : public base::Env {
   std::uint64_t calls_ = 0;
   std::uint64_t power_off_at_ = UINT64_MAX;
   std::uint64_t fail_at_ = UINT64_MAX;
+  std::uint64_t log_syncs_left_ = UINT64_MAX;
   bool off_ = false;
   bool failed_ = false;
   bool ended_ = false;

@@ -69,7 +69,8 @@ Outcome Simulation::run() {
     // The disk does not fail during such a start, or nobody would know whether the member has refused the log.
     const bool damages = options_.damage && !random_.one_in(4);
     bool opened = damages && open_damaged();
-    if (life.last_call != 0) disk_.lose_power_at_call(life.last_call);
+    if (options_.damage && life.end == Life::End::kPowerLost) disk_.lose_power_at_log_sync(random_.below(30));
+    else if (life.last_call != 0) disk_.lose_power_at_call(life.last_call);
     if (life.failing_call != 0) disk_.fail_call(life.failing_call);
     ++lives_;
     if (!damages) opened = open();
