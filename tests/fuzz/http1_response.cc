@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "http1_response_parser.h"
+#include "http1/http1_response_parser.h"
 
 using etcdpp::net::Http1ResponseParser;
 using Outcome = Http1ResponseParser::Outcome;
