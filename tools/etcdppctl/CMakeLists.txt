@@ -38,6 +38,17 @@ target_link_libraries(etcdpp_ctl
   PRIVATE etcdpp::console etcdpp::inspect etcdpp::net etcdpp_options nlohmann_json::nlohmann_json)
 set_source_files_properties(utility_commands.cc PROPERTIES COMPILE_DEFINITIONS "ETCDPP_VERSION=\"${PROJECT_VERSION}\"")
 
+# Most of the time for a file goes into the headers of the messages, so the files of a folder are compiled as one.
+set_target_properties(etcdpp_ctl PROPERTIES UNITY_BUILD ${ETCDPP_UNITY} UNITY_BUILD_MODE GROUP)
+get_target_property(sources etcdpp_ctl SOURCES)
+foreach(source IN LISTS sources)
+  get_filename_component(folder "${source}" DIRECTORY)
+  string(MAKE_C_IDENTIFIER "${folder}" group)
+  set_source_files_properties("${source}" PROPERTIES UNITY_GROUP "in_${group}")
+endforeach()
+# These have a private name that a file beside them has too.
+set_source_files_properties(commands/cluster/alarm_commands.cc reports/recover_histories.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
 etcdpp_add_tool(etcdppctl SOURCES main.cc DEPS etcdpp_ctl)
 
 etcdpp_add_test(etcdppctl_test
