@@ -37,6 +37,7 @@ Cluster::Cluster(const Options& options)
   world_.first_installation.power_loss_at = options.power_loss_in_installation;
   faults_ = plan_faults(random_, tuning_.machines, tuning_.length);
   plan_snapshots(options.seed, tuning_, faults_);
+  if (!options.only.empty()) faults_ = plan_only(options.only, options.seed, tuning_);
   tuning_.member.bug = options.bug;
   tuning_.member.users = options.users;
   tuning_.machines = std::min(tuning_.machines, options.reduction.machines);

@@ -38,6 +38,8 @@ class Cluster {
     bool different_settings = false;
     /// See Tuning::users.
     bool users = false;
+    /// If there are any, the run has only these kinds of faults (plan_only).
+    std::vector<Fault::Kind> only{};
   };
   explicit Cluster(const Options& options);
   ~Cluster();

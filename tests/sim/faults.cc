@@ -77,6 +77,23 @@ std::vector<Fault> plan_faults(base::Random& random, std::size_t machines, base:
   return faults;
 }
 
+std::optional<Kind> fault_named(std::string_view name) {
+  const auto found = std::ranges::find(kNames, name);
+  return found == kNames.end() ? std::nullopt : std::optional(static_cast<Kind>(found - kNames.begin()));
+}
+
+std::vector<Fault> plan_only(std::span<const Kind> kinds, std::uint64_t seed, const ClusterTuning& tuning) {
+  base::Random random(seed);
+  std::vector<Fault> faults;
+  for (base::Duration at{}; at < tuning.length; at += milliseconds(random.below(2'500)))
+    faults.push_back({.kind = kinds[random.below(kinds.size())],
+                      .at = at,
+                      .lasts = milliseconds(1'500 + random.below(3'000)),
+                      .machines = MachineSet{1} << random.below(tuning.machines),
+                      .seed = random.next()});
+  return faults;
+}
+
 void plan_snapshots(std::uint64_t seed, ClusterTuning& tuning, std::vector<Fault>& faults) {
   base::Random random(seed);
   if (!random.one_in(4)) return;

@@ -2,6 +2,8 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -64,6 +66,11 @@ std::array<Cut, 2> cuts_of_cascade(const Fault& fault);
 
 /// Decides the faults of a run: what happens, when, and to whom. A run has a few kinds of faults, and these often.
 std::vector<Fault> plan_faults(base::Random& random, std::size_t machines, base::Duration length);
+
+/// The kind with this name in describe().
+std::optional<Fault::Kind> fault_named(std::string_view name);
+/// Plans many long faults of these kinds, each for one machine. A bug that needs them then shows within a few runs.
+std::vector<Fault> plan_only(std::span<const Fault::Kind> kinds, std::uint64_t seed, const ClusterTuning& tuning);
 
 /// In one run in four, members often need snapshots from others. If they also take their own often, one of these is overtaken.
 /// This has a generator of its own, so that the other runs are still those that found the known bugs.

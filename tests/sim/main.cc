@@ -27,6 +27,7 @@ constexpr std::string_view kUsage =
     "  --different-settings  the same, but each member has settings of its own, and gets others at each start\n"
     "  --users           the clients also change users and roles, and write as several users\n"
     "  --damage          with one member: its log is damaged before some starts, and values contain copies of it\n"
+    "  --only FAULT      with clusters: many faults of this kind, as a trace names it, and no others; it may be repeated\n"
     "  --seeds N         runs N seeds (200), S, S + K, S + 2K... (1, 1)\n"
     "  --verify-every K  runs every K-th seed twice: both traces must be the same (10; 0: none)\n"
     "  --bug NAME        puts a known bug back, and success is to find it; bug.h has the names\n"
@@ -48,6 +49,8 @@ struct Arguments {
   bool different_settings = false;
   bool users = false;
   bool damage = false;
+  std::vector<sim::Fault::Kind> only{};
+  std::string only_flags{};
   sim::Reduction reduction{};
 };
 
@@ -92,6 +95,13 @@ Arguments parse(int argc, char** argv) {
       arguments.bug_name = value;
       continue;
     }
+    if (name == "--only") {
+      const auto kind = sim::fault_named(value);
+      if (!kind) refuse("no fault: " + value);
+      arguments.only.push_back(*kind);
+      arguments.only_flags += " --only '" + value + "'";
+      continue;
+    }
     if (name == "--faults") {
       arguments.reduction.all_faults = false;
       for (std::size_t at = 0; value != "none" && at < value.size(); at = std::min(value.find(',', at), value.size() - 1) + 1)
@@ -124,12 +134,12 @@ std::string commit() {
 sim::Outcome run(const Arguments& arguments, std::uint64_t seed, const std::string& directory) {
   if (!arguments.cluster) return sim::Simulation({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug, .users = arguments.users, .damage = arguments.damage}).run();
   return sim::Cluster({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug, .reduction = arguments.reduction,
-                       .different_settings = arguments.different_settings, .users = arguments.users}).run();
+                       .different_settings = arguments.different_settings, .users = arguments.users, .only = arguments.only}).run();
 }
 
 sim::Reduction smaller(const Arguments& arguments, std::uint64_t seed, const std::string& directory) {
   // It must be gone before the next run uses its directory.
-  const sim::Reduction whole = sim::Cluster({.seed = seed, .directory = directory}).everything();
+  const sim::Reduction whole = sim::Cluster({.seed = seed, .directory = directory, .only = arguments.only}).everything();
   return sim::shrink(whole, [&](const sim::Reduction& reduction) {
     return !sim::Cluster({.seed = seed, .directory = directory, .bug = arguments.bug, .reduction = reduction, .different_settings = arguments.different_settings, .users = arguments.users}).run().violations.empty();
   });
@@ -138,7 +148,7 @@ sim::Reduction smaller(const Arguments& arguments, std::uint64_t seed, const std
 void print_violations(const Arguments& arguments, std::uint64_t seed, const sim::Outcome& outcome, const sim::Reduction& reduction) {
   std::printf("seed %llu at commit %s:\n", static_cast<unsigned long long>(seed), commit().c_str());
   for (std::size_t i = 0; i < outcome.violations.size() && i < 5; ++i) std::printf("  %s\n", outcome.violations[i].c_str());
-  std::string flags = (arguments.cluster ? " --cluster --seed " : " --seed ") + std::to_string(seed) + reduction.flags();
+  std::string flags = (arguments.cluster ? " --cluster --seed " : " --seed ") + std::to_string(seed) + arguments.only_flags + reduction.flags();
   if (arguments.different_settings) flags += " --different-settings";
   if (arguments.damage) flags += " --damage";
   if (arguments.users) flags += " --users";
