@@ -70,7 +70,7 @@ def log():
         data = f.read(1 << 20)
     found = [frame for frame in frames(wal_of(source))[0] if data[frame[0] + 9] != 4]  # a changed seal is no damage
     check("the log has a record for each put", len(found) > 40, len(found))
-    for position in (1, len(found) // 3, len(found) // 2, len(found) - 15):
+    for position in (0, len(found) // 3, len(found) // 2, len(found) - 15):
         offset, size, _ = found[position]
         directory = copy(source, f"flip-{position}")
         path = wal_of(directory)

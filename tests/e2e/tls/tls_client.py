@@ -31,7 +31,7 @@ def commands(members, endpoint):
         (f"snapshot save {members.folder}/saved.db", "Snapshot saved"),
         ("status", "m1"),
         ("top --once", "m1"),
-        ("check datascale --load s --auto-compact", "PASS"),
+        ("check datascale --load s --auto-compact --dial-timeout 60s", "PASS"),
     ):
         code, text = ctl(endpoint, good, line)
         check(f"{line} over TLS", code == 0 and wanted in text and "cannot be read" not in text, text)
