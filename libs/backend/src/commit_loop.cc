@@ -5,6 +5,7 @@
 
 #include <etcdpp/backend/backend.h>
 
+#include "commit_room.h"
 #include "defragmentation.h"
 #include "deletion_slice.h"
 #include "preallocation.h"
@@ -19,11 +20,6 @@ namespace {
 constexpr base::Duration kRetryPause = std::chrono::seconds(1);
 // How often the loop checks whether the last reader of a replaced file has finished.
 constexpr base::Duration kRetiredPause = std::chrono::milliseconds(100);
-// The size of what a transaction may write in addition to its rows: copied branches and leaves, and the free list.
-// Deletions copy one leaf for every few rows. Buffers leave this space to them, so that a compaction works on a full
-// disk.
-constexpr std::uint64_t kTransactionSlack = 1u << 20;
-constexpr std::uint64_t kDeletionSlack = 4u << 20;
 // A commit shows headway after each so many rows. Its sync cannot show any, so it gets the time of a slow disk: 20 MB/s.
 constexpr std::size_t kHeadwayRows = 1'024;
 constexpr base::Duration kSlowDiskTimePerByte = std::chrono::nanoseconds(50);
@@ -62,7 +58,8 @@ base::Result<bool> CommitLoop::step() {
   headway_due_.store(base::Instant::min(), std::memory_order_relaxed);
   if (worked) {
     const bool committed = *worked;
-    worked = copy_step();
+    const auto kept = keep_reserve(committed);
+    worked = kept ? copy_step() : kept.error();
     if (worked) *worked |= committed || answered;
   }
   if (!worked) {
@@ -119,7 +116,7 @@ base::Result<bool> CommitLoop::commit_step() {
 base::Result<Commit> CommitLoop::write(const WriteBuffer* buffer, bool with_deletions) {
   const base::Instant begun = clock_.now();
   const std::shared_ptr<const Database> database = backend_.database();
-  const std::uint64_t growth = buffer ? most_written(buffer->bytes()) + kTransactionSlack + kDeletionSlack : kDeletionSlack;
+  const std::uint64_t growth = buffer ? room_for_commit(buffer->bytes()) : kDeletionSlack;
   ETCDPP_TRY(reserve(database->environment(), growth));
   ETCDPP_ASSIGN(WriteTransaction transaction, WriteTransaction::begin(database->environment()));
 
@@ -153,6 +150,11 @@ base::Result<Commit> CommitLoop::write(const WriteBuffer* buffer, bool with_dele
   } else {
     done = transaction.commit();
   }
+  // Readers may hold the free pages, so that LMDB extends the file itself. It reports a short write as EIO. The next
+  // attempt writes all pages anew.
+  const bool extends = !backend_.preallocation_->covers(database->environment().allocated_bytes() + growth);
+  if (!done && done.error().code == std::errc::io_error && extends && backend_.preallocation_->cannot_grow())
+    return base::Error(Errc::kNoSpace, done.error().message());
   ETCDPP_TRY(done);
   if (copy_ && buffer) copy_->grown(buffer->bytes());
   commit.duration = clock_.now() - begun;
@@ -180,13 +182,14 @@ base::Result<> CommitLoop::reserve(const Environment& environment, std::uint64_t
   ETCDPP_ASSIGN(const std::uint64_t inside, environment.free_bytes());
   if (inside >= 2 * growth) return {};
   auto reserved = blocks.reserve(wanted);
-  if (reserved || reserved.error().code != Errc::kNoSpace || inside < growth) return reserved;
+  if (reserved || reserved.error().code != Errc::kNoSpace || inside + blocks.beyond(environment.allocated_bytes()) < growth) return reserved;
   return {};
 }
 
 void CommitLoop::end_copy(base::Error why) {
   copy_.reset();
   copy_at_.reset();
+  if (reserve_at_) reserve_at_ = clock_.now();
   backend_.options().logger->warn("defragmentation was given up", {{"error", why.message()}});
   backend_.defragment_over(std::move(why));
 }
@@ -204,6 +207,18 @@ void CommitLoop::give_back_retired() {
 
 base::Duration CommitLoop::copy_pause() const { return pace_.log_is_slow && pace_.log_is_slow() ? pace_.longest_pause : pace_.pause; }
 
+base::Result<> CommitLoop::begin_copy(const Database& database) {
+  // With its blocks allocated at once, a copy that cannot fit fails now, and does not fill the disk first.
+  const std::uint64_t size = reserve_.least_bytes == 0 ? 0 : backend_.sizes().live;
+  auto begun = Defragmentation::begin(backend_.options(), database, size);
+  if (!begun && begun.error().code == Errc::kNoSpace) {
+    ETCDPP_ASSIGN(const bool lent, lend_reserve_to_copy());
+    if (lent) begun = Defragmentation::begin(backend_.options(), database, size);
+  }
+  ETCDPP_ASSIGN(copy_, std::move(begun));
+  return {};
+}
+
 // A failed copy is reported only to those who asked for the defragmentation. Only damage to the database itself stops
 // the member.
 base::Result<bool> CommitLoop::copy_step() {
@@ -220,12 +235,10 @@ base::Result<bool> CommitLoop::copy_step() {
   if (!copy_) {
     options.logger->info("starting defragment", {{"path", database->path()}, {"current-db-size-bytes", backend_.sizes().allocated},
                                                  {"current-db-size-in-use-bytes", backend_.sizes().live}});
-    auto begun = Defragmentation::begin(options, *database);
-    if (!begun) {
+    if (auto begun = begin_copy(*database); !begun) {
       end_copy(std::move(begun.error()));
       return true;
     }
-    copy_ = std::move(*begun);
   }
   auto complete = copy_->step(*database, pace_.slice_bytes);
   if (!complete) {
@@ -253,6 +266,7 @@ base::Result<> CommitLoop::switch_generation() {
   const Defragmented outcome = backend_.next_generation(*copy_);
   copy_.reset();
   copy_at_.reset();
+  if (reserve_.least_bytes != 0) reserve_at_ = clock_.now();
   backend_.options().logger->info("finished defragmenting", {{"generation", outcome.generation},
                                                              {"rows", outcome.rows},
                                                              {"current-db-size-bytes-before", outcome.allocated_before},
@@ -264,7 +278,7 @@ base::Result<> CommitLoop::switch_generation() {
 
 std::optional<base::Instant> CommitLoop::next_due() const {
   std::optional<base::Instant> due;
-  for (const auto& at : {retry_at_ ? retry_at_ : deletions_at_, copy_at_, look_at_retired_})
+  for (const auto& at : {retry_at_ ? retry_at_ : deletions_at_, copy_at_, look_at_retired_, reserve_at_})
     if (at && (!due || *at < *due)) due = at;
   return due;
 }

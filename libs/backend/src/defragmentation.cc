@@ -16,9 +16,10 @@ constexpr std::uint64_t kSliceSlack = 1u << 20;
 
 }  // namespace
 
-base::Result<std::unique_ptr<Defragmentation>> Defragmentation::begin(const Options& options, const Database& from) {
+base::Result<std::unique_ptr<Defragmentation>> Defragmentation::begin(const Options& options, const Database& from, std::uint64_t bytes) {
   ETCDPP_ASSIGN(auto unfinished, UnfinishedDatabase::create(options, from.environment().keep_alive()));
   std::unique_ptr<Defragmentation> copy(new Defragmentation(options, std::move(unfinished.environment), std::move(unfinished.preallocation)));
+  if (bytes != 0) ETCDPP_TRY(copy->preallocation_->reserve(bytes + kSliceSlack));
   ETCDPP_FAILPOINT("defragBeforeCopy");
   return copy;
 }

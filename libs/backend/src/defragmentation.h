@@ -24,7 +24,8 @@ namespace etcdpp::backend {
 /// Threads: that of the commit loop. If it is destroyed before the switch, it removes the copy.
 class Defragmentation {
  public:
-  static base::Result<std::unique_ptr<Defragmentation>> begin(const Options& options, const Database& from);
+  /// The first `bytes` of the copy are allocated at once.
+  static base::Result<std::unique_ptr<Defragmentation>> begin(const Options& options, const Database& from, std::uint64_t bytes);
   Defragmentation(const Defragmentation&) = delete;
   Defragmentation& operator=(const Defragmentation&) = delete;
   ~Defragmentation();

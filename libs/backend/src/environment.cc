@@ -1,5 +1,6 @@
 #include "environment.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -30,6 +31,18 @@ bool larger_than_memory(const std::string& path) {
   return pages > 0 && page_size > 0 && st.st_size / page_size > pages;
 }
 
+// LMDB maps its lock file without giving it blocks, so a full disk would end the process with SIGBUS. If the file was
+// used before, its first blocks are there.
+int allocate_lock_file(const std::string& path, unsigned max_readers) {
+  constexpr off_t kBytesPerReader = 64, kHeader = 128;
+  const int file = ::open((path + "-lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  if (file < 0) return is_out_of_space(errno) ? errno : 0;
+  const bool is_new = ::lseek(file, 0, SEEK_END) == 0;
+  const int failure = ::fallocate(file, 0, 0, kHeader + kBytesPerReader * max_readers) == 0 ? 0 : errno;
+  ::close(file);
+  return is_new && is_out_of_space(failure) ? failure : 0;
+}
+
 std::size_t this_thread_number() {
   static std::atomic<std::size_t> next{0};
   thread_local const std::size_t number = next.fetch_add(1, std::memory_order_relaxed);
@@ -57,6 +70,7 @@ base::Result<std::unique_ptr<Environment>> Environment::open(const std::string& 
   // transaction and not to its thread.
   unsigned flags = MDB_NOSUBDIR | MDB_NOTLS;
   if (larger_than_memory(path)) flags |= MDB_NORDAHEAD;
+  if (const int rc = allocate_lock_file(path, max_readers); rc != 0) return engine_error(rc, path + "-lock");
   for (;; map_size /= 2) {
     MDB_env* env = nullptr;
     if (const int rc = mdb_env_create(&env); rc != 0) return engine_error(rc, path + ": mdb_env_create");

@@ -1,6 +1,7 @@
 #include "preallocation.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "environment.h"
 
@@ -8,6 +9,7 @@ namespace etcdpp::backend {
 
 namespace {
 
+constexpr std::uint64_t kSmallestPiece = 512u << 10;
 constexpr std::uint64_t kSmallestStep = 4u << 20;
 constexpr std::uint64_t kLargestStep = 64u << 20;
 
@@ -19,7 +21,41 @@ std::uint64_t step_at(std::uint64_t bytes) { return std::clamp(bytes / 32 / kSma
 base::Result<> Preallocation::reserve(std::uint64_t bytes) {
   if (covers(bytes)) return {};
   const std::uint64_t step = step_at(bytes);
-  const std::uint64_t wanted = std::min((bytes + step - 1) / step * step, map_size_);
+  auto allocated = allocate((bytes + step - 1) / step * step);
+  // The disk may still have room for less than a whole step.
+  if (!allocated && allocated.error().code == Errc::kNoSpace) return allocate(bytes);
+  return allocated;
+}
+
+base::Result<> Preallocation::reserve_towards(std::uint64_t bytes) {
+  const auto is_full = [](const base::Result<>& result) { return !result && result.error().code == Errc::kNoSpace; };
+  auto reserved = reserve(bytes);
+  if (!is_full(reserved)) return reserved;
+  // The file may have blocks from an earlier process, or from an allocation that has failed halfway.
+  ETCDPP_ASSIGN(const std::uint64_t size, file_->size());
+  reserved = allocate(size);
+  for (std::uint64_t piece = std::bit_floor(bytes - std::min(bytes, size)); piece >= kSmallestPiece; piece /= 2) {
+    if (!reserved && !is_full(reserved)) return reserved;
+    reserved = allocate(std::min(bytes, std::max(reserved_, size) + piece));
+  }
+  return is_full(reserved) ? base::Result<>() : reserved;
+}
+
+base::Result<> Preallocation::release(std::uint64_t bytes) {
+  if (bytes == 0) return {};
+  reserved_ -= bytes;
+  return file_->truncate(reserved_);
+}
+
+bool Preallocation::cannot_grow() {
+  const auto size = file_->size();
+  if (!size) return false;
+  const auto allocated = allocate(*size + kSmallestPiece);
+  return !allocated && allocated.error().code == Errc::kNoSpace;
+}
+
+base::Result<> Preallocation::allocate(std::uint64_t bytes) {
+  const std::uint64_t wanted = std::min(bytes, map_size_);
   if (wanted <= reserved_) return {};
   if (auto allocated = file_->allocate(wanted); !allocated) {
     const std::error_code& code = allocated.error().code;
@@ -34,6 +70,7 @@ base::Result<std::uint64_t> Preallocation::give_back(std::uint64_t bytes) {
   ETCDPP_ASSIGN(const std::uint64_t size, file_->size());
   const std::uint64_t left = size - std::min(size, bytes);
   ETCDPP_TRY(file_->truncate(left));
+  reserved_ = std::min(reserved_, left);
   return left;
 }
 

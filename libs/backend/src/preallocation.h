@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 
@@ -16,6 +17,14 @@ class Preallocation {
   /// Ensures that the first `bytes` of the file have blocks. It allocates in steps that grow with the file. It does
   /// nothing beyond the size of the memory map, which LMDB checks itself. Returns kNoSpace if the disk is full.
   base::Result<> reserve(std::uint64_t bytes);
+  /// Reserves as much of these bytes as the disk gives. A full disk is no error.
+  base::Result<> reserve_towards(std::uint64_t bytes);
+  /// Returns the last `bytes` of what is reserved to the file system. LMDB must not have used them.
+  base::Result<> release(std::uint64_t bytes);
+  /// How much is reserved behind the first `bytes`.
+  std::uint64_t beyond(std::uint64_t bytes) const { return reserved_ - std::min(reserved_, bytes); }
+  /// Whether the disk has no blocks for a longer file.
+  bool cannot_grow();
   /// Whether these bytes have been reserved before.
   bool covers(std::uint64_t bytes) const { return bytes <= reserved_; }
   /// Cuts `bytes` off the end of a file that nobody needs any more, and returns the remaining size.
@@ -24,6 +33,8 @@ class Preallocation {
   base::Result<> sync() { return file_->sync_all(); }
 
  private:
+  base::Result<> allocate(std::uint64_t bytes);
+
   std::unique_ptr<base::File> file_;
   std::uint64_t map_size_;
   std::uint64_t reserved_ = 0;

@@ -23,10 +23,13 @@ class RetiredGeneration {
   bool read() const { return database_ != nullptr && database_.use_count() > 1; }
   /// If nobody reads the file any more, unmaps it or frees some of its blocks. Returns true when nothing is left.
   bool give_back();
+  /// The blocks that the file system is about to get back. It is 0 once a reader has kept the file for long.
+  std::uint64_t bytes_soon_free() const;
 
  private:
   std::shared_ptr<const Database> database_;
   std::unique_ptr<Preallocation> blocks_;
+  unsigned found_read_ = 0;
 };
 
 }  // namespace etcdpp::backend

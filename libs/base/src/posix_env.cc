@@ -69,14 +69,17 @@ class PosixFile final : public File {
   Result<> truncate(std::uint64_t size) override { return check(::ftruncate(fd_, static_cast<off_t>(size)), "ftruncate"); }
 
   Result<> allocate(std::uint64_t size) override {
+    struct stat st;
+    if (::fstat(fd_, &st) != 0) return fail("fstat");
+    // XFS wants free space for the whole range, also for blocks that the file has already.
+    const off_t from = st.st_blocks * 512 >= st.st_size ? st.st_size : 0;
+    if (static_cast<std::uint64_t>(from) >= size) return {};
     int rc;
     do {
-      rc = ::fallocate(fd_, 0, 0, static_cast<off_t>(size));
+      rc = ::fallocate(fd_, 0, from, static_cast<off_t>(size) - from);
     } while (rc != 0 && errno == EINTR);
     if (rc == 0) return {};
     if (errno != EOPNOTSUPP && errno != ENOSYS) return fail("fallocate");
-    struct stat st;
-    if (::fstat(fd_, &st) != 0) return fail("fstat");
     if (static_cast<std::uint64_t>(st.st_size) >= size) return {};
     return truncate(size);
   }

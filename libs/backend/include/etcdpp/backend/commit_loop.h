@@ -10,6 +10,7 @@
 
 #include <etcdpp/backend/defragment.h>
 #include <etcdpp/backend/deletion_source.h>
+#include <etcdpp/backend/reserve.h>
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/guarded.h>
 #include <etcdpp/base/result.h>
@@ -17,6 +18,7 @@
 namespace etcdpp::backend {
 
 class Backend;
+class Database;
 class Defragmentation;
 class DeletionSlice;
 class Environment;
@@ -51,7 +53,7 @@ class CommitLoop {
     /// Called after each commit, in the thread of the loop. It allows the log to release segments, and wakes an apply
     /// loop that waits because of saturated().
     std::function<void(const Commit&)> on_commit;
-    /// false: the database cannot grow, and the server raises the NOSPACE alarm. true: it can grow again.
+    /// false: a commit has no room. true: it has succeeded after all.
     std::function<void(bool has_space)> on_space;
     /// A defragmentation has replaced the database. The current View still refers to the old one, so apply publishes a
     /// new View.
@@ -67,16 +69,26 @@ class CommitLoop {
   /// `source` must outlive the loop. Null means that there are no deletions.
   void set_deletion_source(DeletionSource* source) { deletions_ = source; }
   void set_copy_pace(CopyPace pace) { pace_ = std::move(pace); }
+  void set_reserve(Reserve reserve) {
+    reserve_ = std::move(reserve);
+    reserve_at_ = clock_.now();
+  }
 
   /// Commits at most one buffer together with one slice of deletions, and copies one slice of a defragmentation.
   /// Returns true if there was anything to do.
   base::Result<bool> step();
   /// The next time at which step() has something to do without a call of wake(): to retry a commit, to do a slice of
-  /// deletions or of a defragmentation, or to free the blocks of a replaced file.
+  /// deletions or of a defragmentation, to fill the reserve, or to free the blocks of a replaced file.
   std::optional<base::Instant> next_due() const;
   /// Whether the loop is busy with a buffer of many rows, and advances. Such a commit may be late although the disk is well.
   /// Threads: any.
   bool makes_headway(base::Instant now) const { return now < headway_due_.load(std::memory_order_relaxed); }
+
+  /// Without a Reserve, only RoomLeft::blocked has a meaning. Threads: any.
+  RoomLeft room_left() const;
+  /// Returns up to `bytes` of the reserve to the file system, for a small file that must be written now. The loop takes
+  /// them back when it can. Threads: that of the loop, as in the callback of a commit.
+  base::Result<> lend_room(std::uint64_t bytes);
 
   /// Calls step() until stop() is called or a fatal error occurs, and sleeps in between. Buffers that are frozen when
   /// stop() is called are committed first.
@@ -92,6 +104,12 @@ class CommitLoop {
   base::Result<> reserve(const Environment& environment, std::uint64_t growth);
   base::Result<bool> commit_step();
   base::Result<bool> copy_step();
+  base::Result<> begin_copy(const Database& database);
+  base::Result<> keep_reserve(bool committed);
+  /// Free pages within the file can stand in for the reserve. Returns false if there are too few.
+  base::Result<bool> lend_reserve_to_copy();
+  std::uint64_t reserve_bytes() const;
+  std::uint64_t room_for_buffers() const;
   base::Result<> switch_generation();
   void end_copy(base::Error why);
   void give_back_retired();
@@ -102,15 +120,21 @@ class CommitLoop {
   Listener listener_;
   DeletionSource* deletions_ = nullptr;
   CopyPace pace_;
+  Reserve reserve_;
 
   // Only the thread of the loop uses these.
   std::optional<base::Instant> retry_at_;
   std::optional<base::Instant> deletions_at_;
-  bool out_of_space_ = false;
+  std::optional<base::Instant> reserve_at_;
   bool shrink_after_deletions_ = false;  // a compaction has deleted rows
   std::unique_ptr<Defragmentation> copy_;
   std::optional<base::Instant> copy_at_;
   std::optional<base::Instant> look_at_retired_;
+
+  // The thread of the loop writes these, for room_left().
+  std::atomic<bool> out_of_space_{false};
+  std::atomic<bool> grows_{true};
+  std::atomic<std::uint64_t> room_in_file_{0};
 
   // If the running commit shows no more headway until this time, it counts as standing still.
   std::atomic<base::Instant> headway_due_{base::Instant::min()};
