@@ -1,8 +1,10 @@
 #include <etcdpp/wal/preallocator.h>
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
+#include <etcdpp/base/no_space.h>
 #include <etcdpp/base/remove_in_pieces.h>
 
 namespace etcdpp::wal {
@@ -41,7 +43,21 @@ bool Preallocator::probe(const base::Clock& clock) {
   const auto quicker = zeros_are_quicker(clock);
   // If the disk cannot even be measured, its error will soon be noticed elsewhere.
   write_zeros_ = quicker && *quicker;
-  return write_zeros_;
+  std::unique_lock lock(mutex_);
+  if (!write_zeros_ || !ready_) return write_zeros_;
+  // A file that was made before the probe gets its zeros now. If that fails, the next step makes another one.
+  std::optional<Prepared> early = std::exchange(ready_, std::nullopt);
+  making_ = true;
+  lock.unlock();
+  if (!fill_with_zeros(*early->file, segment_size_)) {
+    static_cast<void>(env_.remove(early->path));
+    early.reset();
+  }
+  lock.lock();
+  making_ = false;
+  ready_ = std::move(early);
+  changed_.notify_all();
+  return true;
 }
 
 base::Result<bool> Preallocator::zeros_are_quicker(const base::Clock& clock) {
@@ -99,6 +115,20 @@ bool Preallocator::wait(std::stop_token stop) {
   return changed_.wait(lock, stop, [this]() ETCDPP_WITH_LOCK(mutex_) { return !ready_ && !making_ && !failed_; });
 }
 
+bool Preallocator::wait_for(std::stop_token stop, base::Duration longest) {
+  std::unique_lock lock(mutex_);
+  changed_.wait_for(lock, stop, longest, [this]() ETCDPP_WITH_LOCK(mutex_) { return !ready_ && !making_ && !failed_; });
+  return !stop.stop_requested();
+}
+
+void Preallocator::try_again() {
+  {
+    const std::lock_guard lock(mutex_);
+    if (lacks_space_) failed_ = false;
+  }
+  step();
+}
+
 base::Result<Preallocator::Prepared> Preallocator::take() {
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [this]() ETCDPP_WITH_LOCK(mutex_) { return !making_; });
@@ -121,6 +151,10 @@ base::Result<Preallocator::Prepared> Preallocator::take() {
 base::Result<Preallocator::Prepared> Preallocator::make() {
   const std::string path = directory_ + "/" + std::to_string(count_ % 2) + ".tmp";
   auto prepared = make_at(path);
+  const auto had_no_space = [&prepared] { return !prepared && base::is_no_space(prepared.error()); };
+  // A process that was killed may have left its file under the other name.
+  if (had_no_space() && count_ == 0 && env_.remove(directory_ + "/1.tmp")) prepared = make_at(path);
+  lacks_space_ = had_no_space();
   if (prepared) ++count_;
   // The next attempt uses a new file. A sync that has failed is not repeated on the same one.
   else static_cast<void>(env_.remove(path));

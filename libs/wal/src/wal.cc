@@ -125,7 +125,11 @@ bool Wal::needs_sync() const { return must_sync_ || writer_->flushed_offset() >=
 base::Result<> Wal::sync() {
   if (poisoned_) return base::Error(Errc::kPoisoned, directory_);
   // What counts is the size before this batch: a batch that finds the segment full is the last one in it.
-  if (writer_->flushed_offset() >= options_.segment_size) return guard(cut());
+  if (writer_->flushed_offset() >= options_.segment_size) {
+    if (!options_.outlasts_full_disk) return guard(cut());
+    ETCDPP_ASSIGN(const bool is_cut, cut_if_room());
+    if (is_cut) return {};
+  }
   return guard(flush_and_sync());
 }
 
@@ -185,7 +189,7 @@ base::Result<> Wal::cut() {
 
 // The segment is truncated to its data. It needs no last seal, because the next segment continues its checksum.
 base::Result<> Wal::end_segment() {
-  ETCDPP_TRY(held_.back().file->truncate(writer_->flushed_offset()));
+  ETCDPP_TRY(held_.back().file->truncate(writer_->offset()));
   return flush_and_sync();
 }
 
@@ -193,6 +197,7 @@ base::Result<> Wal::begin_segment(Preallocator::Prepared prepared) {
   Segment next{held_.back().sequence + 1, newest_index_ + 1, "", std::move(prepared.file)};
   next.name = segment_name({next.sequence, next.index});
   writer_->reset(*next.file, 0);
+  allocated_ = 0;
   held_.push_back(std::move(next));
   ETCDPP_TRY(append_heads());
   ETCDPP_TRY(append_hard_state(last_state_));

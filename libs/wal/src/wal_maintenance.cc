@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <etcdpp/base/no_space.h>
 #include <etcdpp/base/remove_in_pieces.h>
 #include <etcdpp/proto/raft_codec.h>
 #include <etcdpp/wal/wal.h>
@@ -128,7 +129,12 @@ base::Result<bool> cut_tail(base::Env& env, const std::string& directory, Errc r
   if (reason == Errc::kLogEndsEarly)
     logger.warn("THE LOG IS DAMAGED; synced data is cut off, because --force-truncate-wal was given", {{"error", next.error().message()}});
   ETCDPP_ASSIGN(const std::string broken, free_broken_name(env, tail.path()));
-  ETCDPP_TRY(copy_file(env, tail, broken));
+  if (const auto copied = copy_file(env, tail, broken); !copied) {
+    // A torn tail holds nothing that was acknowledged, so its copy is no reason to stay down.
+    if (reason != Errc::kUnexpectedEof || !base::is_no_space(copied.error())) return copied.error();
+    logger.warn("the disk is full, so no copy of the torn segment is kept", {{"path", tail.path()}});
+    if (env.exists(broken)) ETCDPP_TRY(env.remove(broken));
+  }
   ETCDPP_TRY(tail.truncate(reader.last_valid_offset()));
   ETCDPP_TRY(tail.sync_all());
   ETCDPP_TRY(env.sync_directory(directory));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <etcdpp/base/no_space.h>
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/wal/wal.h>
 
@@ -88,7 +89,7 @@ base::Result<Wal::Opened> Wal::open_once(base::Env& env, const std::string& dire
   const std::uint64_t end = reader.last_valid_offset();
   ETCDPP_ASSIGN(const std::uint64_t size, tail.size());
   ETCDPP_TRY(tail.truncate(end));
-  ETCDPP_TRY(tail.allocate(size));
+  if (const auto allocated = tail.allocate(size); !allocated && !(options.outlasts_full_disk && base::is_no_space(allocated.error()))) return allocated.error();
   // What was read may have been in memory only, and raft relies on it from now on.
   if (!options.unsafe_no_fsync) ETCDPP_TRY(tail.sync_data());
   ETCDPP_TRY(env.sync_directory(directory));

@@ -40,6 +40,13 @@ class Preallocator {
   bool step();
   /// Blocks until step() has something to do. Returns false if `stop` was requested.
   bool wait(std::stop_token stop);
+  /// The same, but for `longest` at most.
+  bool wait_for(std::stop_token stop, base::Duration longest);
+  /// Whether the last attempt has failed because the disk is full.
+  bool lacks_space() const { return lacks_space_.load(); }
+  /// Like step(), but also after such an attempt.
+  void try_again();
+  std::uint64_t segment_size() const { return segment_size_; }
 
   struct Prepared {
     std::string path;
@@ -57,6 +64,7 @@ class Preallocator {
   const std::string directory_;
   const std::uint64_t segment_size_;
   std::atomic<bool> write_zeros_{false};
+  std::atomic<bool> lacks_space_{false};
 
   std::mutex mutex_;
   std::condition_variable_any changed_;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <compare>
 #include <concepts>
 #include <cstdint>
@@ -48,6 +49,9 @@ struct Options {
   std::function<void(base::Duration)> on_sync;
   /// Called with the size and the duration of each write (`etcd_disk_wal_write_bytes_total`, `…_write_duration_seconds`).
   WriteObserver on_write;
+  /// The owner calls Wal::make_room() before it appends, and a full disk is no error. A segment then grows on until there is
+  /// room for the next one. The owner also calls Preallocator::try_again().
+  bool outlasts_full_disk = false;
 };
 
 /// Conditions for the end of the log, in addition to etcd's rules.
@@ -122,6 +126,14 @@ class Wal {
   /// fit is written to the file. There is no allocation per entry. Nothing is durable yet.
   base::Result<> append(const raft::HardState& hard_state, std::span<const raft::Entry> entries);
 
+  /// Ensures that these entries, a hard state and a few markers have blocks on the disk. That may sync the log and begin a new
+  /// segment. Returns false if the disk is full; the log is then still usable. See Options::outlasts_full_disk.
+  base::Result<bool> make_room(std::span<const raft::Entry> entries);
+  /// The bytes that were allocated and unused in the last segment at the last call of make_room(). Threads: any.
+  std::uint64_t room_in_segment() const { return room_in_segment_.load(); }
+  /// Appends the last hard state again with this commit index, unless it has a higher one.
+  base::Result<> commit_up_to(std::uint64_t index);
+
   /// Whether sync() must run before the appended records are acknowledged: there are entries, or a new term or vote, or the
   /// segment is full. A sync is also necessary when a membership change becomes committed. A removed leader shuts down, and
   /// if the remaining member lost that commit index in a crash, it would wait for the vote of that leader for ever.
@@ -186,6 +198,8 @@ class Wal {
   base::Result<> append_heads();
   base::Result<> flush_and_sync();
   base::Result<> cut();
+  /// Returns false if the disk has no room for the next segment.
+  base::Result<bool> cut_if_room();
   base::Result<> end_segment();
   base::Result<> begin_segment(Preallocator::Prepared prepared);
   base::Result<> guard(base::Result<> outcome);
@@ -213,6 +227,9 @@ class Wal {
   /// Whether the last frame is a seal, and whether the next one must be.
   bool sealed_ = false;
   bool seal_due_ = false;
+  /// The size of the last segment's file, or 0 if make_room() has not looked at it yet.
+  std::uint64_t allocated_ = 0;
+  std::atomic<std::uint64_t> room_in_segment_{options_.segment_size};
   bool must_sync_ = false;
   bool poisoned_ = false;
 };
