@@ -71,6 +71,19 @@ groups:
         annotations:
           summary: "The member {{ $labels.server_id }} of {{ $labels.job }} has raised the alarm {{ $labels.alarm_type }}."
           description: "The cluster refuses puts. `etcdppctl status` says what to do; for NOSPACE, that is `etcdppctl make-room`."
+      - alert: EtcdppDiskFull
+        expr: etcdpp_disk_full{job=~".*etcd.*"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A disk of {{ $labels.instance }} is full."
+          description: "Free space there. The member then goes on by itself. `etcdppctl status` names the directory."
+      - alert: EtcdppDisksRefusePuts
+        expr: max by (job) (etcdpp_disk_full_refuses_puts{job=~".*etcd.*"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "No majority of {{ $labels.job }} has room on its disks."
+          description: "The cluster refuses puts. Free space, or delete keys and run `etcdppctl make-room`."
       - alert: EtcdppDatabaseNearQuota
         expr: etcd_mvcc_db_total_size_in_bytes{job=~".*etcd.*"} / (etcd_server_quota_backend_bytes{job=~".*etcd.*"} > 0) > 0.8
         for: 10m

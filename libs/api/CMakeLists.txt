@@ -16,7 +16,7 @@ etcdpp_add_library(api
     src/auth/login.cc src/call/gate.cc src/call/gate_callers.cc src/call/keyring.cc src/lease/lease_rights.cc
     src/audit/auditor.cc src/audit/witnessed_call.cc
     src/concurrency/concurrency_service.cc src/concurrency/contender.cc src/concurrency/errand.cc
-    src/concurrency/observer.cc
+    src/concurrency/observer.cc src/call/detour.cc
   DEPS etcdpp::audit etcdpp::base etcdpp::config etcdpp::raft etcdpp::proto etcdpp::backend etcdpp::mvcc etcdpp::exchange
     etcdpp::lease etcdpp::net etcdpp::metrics etcdpp::query etcdpp::state etcdpp::member etcdpp::member_tls
     etcdpp::peering etcdpp::auth etcdpp::credentials etcdpp::messages
@@ -28,5 +28,5 @@ etcdpp_add_test(api_test
     src/http/browser_access_test.cc
     src/kv/row_producer_test.cc src/kv/validation_test.cc src/kv/write_conflicts_test.cc
     src/maintenance/snapshot_places_test.cc
-    src/watch/watch_response_test.cc
+    src/watch/watch_response_test.cc src/call/detour_test.cc
   DEPS etcdpp::api)

@@ -4,6 +4,7 @@ etcdpp_add_library(peering
     src/peer_endpoints.cc src/peer_metrics.cc src/peer_network.cc src/snapshot_transfers.cc src/state_comparison.cc
     src/origin_guard.cc src/state_watch.cc src/version_endpoint.cc
     src/join/discovery_dns.cc src/join/discovery_registry.cc src/join/joining.cc
+    src/room_news.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::mvcc etcdpp::lease etcdpp::net etcdpp::transport
     etcdpp::metrics etcdpp::state etcdpp::datadir etcdpp::member etcdpp::member_tls etcdpp::messages
   PRIVATE_DEPS OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json)

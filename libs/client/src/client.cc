@@ -32,6 +32,7 @@ base::Result<> run(Connections& connections, const Options& options, CallOptions
                    const char* method, Send send) {
   const auto deadline = deadline_of(how.timeout);
   unsigned renewals = 0;
+  std::size_t refusals = 0;
   if (how.timeout && how.timeout->count() <= 0) return deadline_error();
   for (unsigned attempt = 0;; ++attempt) {
     ETCDPP_TRY(connections.authenticate(options, deadline));
@@ -57,7 +58,8 @@ base::Result<> run(Connections& connections, const Options& options, CallOptions
       connections.forget_token(token);
       continue;
     }
-    if (!may_retry(rule, error) || attempt + 1 >= options.max_retries) return error;
+    const bool again = is_sent_elsewhere(error) ? ++refusals < connections.all.size() : may_retry(rule, error);
+    if (!again || attempt + 1 >= options.max_retries) return error;
     connections.avoid(*connection);
     auto wait = connections.retry_wait(attempt + 1, options.retry_wait);
     if (deadline && Clock::now() + wait >= *deadline) return deadline_error();

@@ -13,6 +13,10 @@ bool may_retry(RetryRule rule, const base::Error& error) {
   return rule == RetryRule::kReadOnly && error.code == StatusCode::kUnavailable;
 }
 
+bool is_sent_elsewhere(const base::Error& error) {
+  return error.code == StatusCode::kUnavailable && error.context.starts_with("etcdpp: the disk of this member is full");
+}
+
 bool wants_new_token(const base::Error& error) {
   return is_status(error) && (error.context.ends_with("etcdserver: invalid auth token") ||
                               error.context.ends_with("etcdserver: user name is empty") || error.context.ends_with(kOldRevision));

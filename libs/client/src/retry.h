@@ -18,6 +18,9 @@ enum class RetryRule {
 /// True if the call may be sent again, to the next endpoint.
 bool may_retry(RetryRule rule, const base::Error& error);
 
+/// True if a member has refused the call because its disk is full. Nothing was done, so another endpoint may get the call.
+bool is_sent_elsewhere(const base::Error& error);
+
 /// True if the server no longer accepts our token, or demands one because authentication has been enabled. The request
 /// has not been executed. The text may also be the reason with which the creation of a watcher was refused.
 bool wants_new_token(const base::Error& error);

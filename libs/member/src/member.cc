@@ -26,6 +26,7 @@ constexpr std::uint64_t kUnappliedBytes = 1u << 30;
 constexpr base::Duration kRemovalPause = std::chrono::seconds(1);
 /// As in etcd: how long a call about leases waits until all committed entries are applied.
 constexpr base::Duration kApplyWait = std::chrono::seconds(1);
+constexpr std::uint64_t kRoomForSnapshotFile = 256u << 10;
 
 raft::Config raft_config(const config::Config& c, std::uint64_t id, raft::MemoryStorage& storage, base::Logger& logger,
                          std::uint64_t seed, std::uint64_t consistent_index) {
@@ -76,6 +77,7 @@ base::Result<Bootstrapped> Member::bootstrap() {
   BootstrapOptions boot_options{options.config, options.env, options.clock, options.logger, views_, lessor_, event_log_.get()};
   boot_options.wal.segment_size = options.wal_segment_size;
   boot_options.wal.unsafe_no_fsync = options.config.unsafe_no_fsync;
+  boot_options.wal.outlasts_full_disk = options.reserve_bytes != 0;
   boot_options.wal.logger = &options.logger;
   boot_options.wal.clock = &options.clock;
   boot_options.threads = options.threads;
@@ -119,6 +121,7 @@ base::Result<> Member::assemble(Bootstrapped boot) {
   assemble_snapshotter();
   assemble_primary_lessor();
   assemble_tasks();
+  assemble_room();
 
   ETCDPP_ASSIGN(const base::Duration retention, config.parsed_auto_compaction_retention());
   if (retention > base::Duration{}) {
@@ -153,6 +156,7 @@ base::Result<> Member::assemble_raft_loop(std::uint64_t applied) {
       .on_following = [this] { tasks_.post([this] { publisher_->publish_attributes(); }); },
       .on_not_leading = [this] { tasks_.post([this] { primary_lessor_->demote(); }); },
       .on_lost_leader_ended = [this] { tasks_.post([this, lost = state_.leader_lost_at.load()] { timeouts_->leader_has_ended(lost); }); },
+      .room_of = [this](raft::NodeId id) { return room_of(id); },
   };
   raft_loop_ = std::make_unique<RaftLoop>(std::move(raw), std::move(boot_.raft_storage), kInboxBytes, std::move(raft_ports));
   proposer_ = std::make_unique<Proposer>(*raft_loop_, waiters_, *ids_, state_, options_.clock,
@@ -233,6 +237,7 @@ void Member::assemble_snapshotter() {
             options_.wake_core();
           },
       .post = [this](std::function<void()> what) { apply_loop_->post([what = std::move(what)](ApplyLoop&) { what(); }); },
+      .borrow_room = [this] { static_cast<void>(backend()->commit_loop().lend_room(kRoomForSnapshotFile)); },
   };
   snapshotter_ = std::make_unique<Snapshotter>(std::move(ports), boot_.snapshot_index, options_.memory_snapshot_entries);
 }
@@ -273,6 +278,55 @@ void Member::assemble_tasks() {
   });
 }
 
+void Member::assemble_room() {
+  room_keeper_ = std::make_unique<RoomKeeper>(RoomKeeper::Ports{
+      .config = options_.config,
+      .env = options_.env,
+      .log = *wal_loop_,
+      .database_grows = [this] { return backend()->commit_loop().room_left().grows; },
+      .snapshot_soon =
+          [this] {
+            apply_loop_->post([this](ApplyLoop&) { snapshotter_->hurry(); });
+            options_.wake_core();
+          },
+      .purge = [this](std::size_t keep) { return snapshotter_->purge(keep); },
+  });
+  room_watch_ = std::make_unique<RoomWatch>(RoomWatch::Ports{
+      .config = options_.config,
+      .logger = options_.logger,
+      .member = state_,
+      .files = [this] { return room_of_files(); },
+      .voters =
+          [this] {
+            std::vector<raft::NodeId> voters = facts()->membership.conf_state().voters;
+            const std::size_t count = voters.size();
+            std::erase_if(voters, [this](raft::NodeId id) { return id != state_.member_id && !peers().active_since(id); });
+            return RoomWatch::Voters{count, std::move(voters)};
+          },
+      .tell_others = [this](Room room) { peers().tell_room(room); },
+      .hand_over = [this] { cluster().move_leader(raft::kNone, options_.clock.now() + options_.config.election_timeout, [](const base::Result<>&) {}); },
+      .on_change = [this](RoomFacts room) { return options_.on_room ? options_.on_room(room) : void(); },
+  });
+}
+
+FileRoom Member::room_of_files() const {
+  return {.log = std::max(wal_loop_->room(), room_keeper_->log_disk_full() ? Room::kDiskFull : Room::kEnough),
+          .database = backend()->commit_loop().room_left(),
+          .data_disk_full = room_keeper_->data_disk_full(),
+          .apply_waits = apply_loop_->waits_for_commit(),
+          .snapshot_does_not_fit = snapshot_installer_->lacks_room()};
+}
+
+void Member::heard_of_room(raft::NodeId from, Room room) {
+  room_watch_->heard(from, room, options_.clock.now());
+  look_at_room_soon();
+}
+
+void Member::look_at_room_soon() {
+  tasks_.post([this] { room_watch_->look(options_.clock.now()); });
+  options_.wake_core();
+}
+
 std::shared_ptr<AppliedState> Member::use(std::shared_ptr<AppliedState> state) {
   backend::CommitLoop& commits = state->backend->commit_loop();
   // The state outlives its commit loop, so these functions refer to it.
@@ -283,13 +337,7 @@ std::shared_ptr<AppliedState> Member::use(std::shared_ptr<AppliedState> state) {
             commit_report_.committed(it, commit);
             options_.wake_core();
           },
-      .on_space =
-          [this, &it](bool has_space) {
-            if (has_space) return;
-            options_.logger.error("database cannot grow: disk full", {{"path", it.backend->database()->path()}});
-            raise_no_space([] {});
-            options_.wake_core();
-          },
+      .on_space = [this](bool) { look_at_room_soon(); },
       .on_generation =
           [this](std::uint64_t) {
             apply_loop_->post([](ApplyLoop& loop) { loop.publish_due(); });
@@ -299,6 +347,9 @@ std::shared_ptr<AppliedState> Member::use(std::shared_ptr<AppliedState> state) {
   backend::CopyPace pace = options_.copy_pace;
   pace.log_is_slow = [this, log = LogPace()]() mutable { return log.is_slow(wal_loop_->present_sync()); };
   commits.set_copy_pace(std::move(pace));
+  commits.set_reserve({.least_bytes = options_.reserve_bytes,
+                       .coming_bytes = [this] { return cluster().coming_bytes(); },
+                       .must_wait = [this] { return room_keeper_->log_goes_first(); }});
   commit_report_.begin(it);
   lessor_.use(it.lessor);
   committer_.use({state, it.backend.get()});
@@ -312,6 +363,7 @@ void Member::assemble_snapshot_installer() {
       .clock = options_.clock,
       .logger = options_.logger,
       .metrics = *metrics_,
+      .member = state_,
       .present = present_,
       .committer = committer_,
       .state_options =
@@ -401,6 +453,7 @@ bool Member::step_apply(ApplyLoop::Entries entries) {
   if (failure_.failed()) return false;
   const bool did = apply_loop_->step(entries);
   snapshotter_->snapshot_if_due(apply_loop_->applied_index(), apply_loop_->applied_term(), apply_loop_->state().membership);
+  if (did && (!apply_loop_->state().backend.commit_loop().room_left().grows || wal_loop_->room() != Room::kEnough)) look_at_room_soon();
   return did;
 }
 
@@ -435,6 +488,7 @@ void Member::tick() {
   const base::Instant now = options_.clock.now();
   raft_loop_->tick();
   wal_loop_->tick(now);
+  wal_loop_->try_again();
   tasks_.post([this, now] { run_due(now); });
   apply_loop_->tick(now);
 }
@@ -445,6 +499,7 @@ void Member::run_due(base::Instant now) {
   timeouts_->tick(now);
   primary_lessor_->tick(now);
   version_monitor_->tick(now);
+  room_watch_->look(now);
   compact_history();
   const auto database = backend();
   const bool busy = apply_loop_->long_entry_runs() || database->commit_loop().makes_headway(now);

@@ -8,6 +8,7 @@
 #include <etcdpp/lease/errc.h>
 #include <etcdpp/member/member.h>
 #include <etcdpp/member_tls/ports.h>
+#include <etcdpp/peering/room_news.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/transport/errc.h>
 
@@ -23,6 +24,9 @@ namespace {
 constexpr base::Duration kVersionPatience = std::chrono::seconds(2);
 /// What a member needs at most to answer about a lease, in addition to an election timeout.
 constexpr base::Duration kLeasePatience = std::chrono::seconds(1);
+constexpr base::Duration kRoomPatience = std::chrono::seconds(1);
+/// Raft asks for a snapshot at each heartbeat, and each one costs a commit. A member without room gets fewer.
+constexpr base::Duration kOfferPause = std::chrono::seconds(2);
 /// No cluster holds so many elections without this member. A term near 2^64 would spread, and end all elections for ever.
 constexpr raft::Term kLargestTermJump = raft::Term{1} << 40;
 
@@ -99,6 +103,7 @@ void PeerNetwork::start(Member& member, const KeyHasher& hasher, Events events) 
   state_watch_.emplace(member, *this, io_[0], events_.on_diverged);
   corruption_checks_.emplace(member, *this, io_[0], hasher);
   transport_->serve(http_);
+  add_room_endpoint(http_, member);
   running_ = true;
   {
     const std::lock_guard lock(mutex_);
@@ -160,6 +165,9 @@ void PeerNetwork::membership_changed(const Membership& membership) {
 std::optional<base::Instant> PeerNetwork::active_since(raft::NodeId id) const { return transport_ ? transport_->active_since(id) : std::nullopt; }
 base::Duration PeerNetwork::round_trip(raft::NodeId id) const { return transport_ ? transport_->round_trip(id) : base::Duration{}; }
 bool PeerNetwork::lacks_users(raft::NodeId id) const { return transport_ && transport_->lacks_users(id); }
+void PeerNetwork::tell_room(Room room) {
+  if (transport_) ask_others(room_news(member_->state().member_id, room), kRoomPatience, [](const PeerAnswers&) {});
+}
 void PeerNetwork::wake_at(base::Instant when) {
   if (alarm_) alarm_->set(when);
 }
@@ -212,7 +220,15 @@ void PeerNetwork::send(std::vector<raft::Message> messages) {
   if (!messages.empty()) transport_->send(std::move(messages));
 }
 
+bool PeerNetwork::may_offer_snapshot(raft::NodeId to) {
+  const base::Instant now = clock_.now();
+  const std::lock_guard lock(mutex_);
+  std::erase_if(next_offers_, [now](const auto& offer) { return offer.second <= now; });
+  return member_->room_of(to) != Room::kNone || next_offers_.try_emplace(to, now + kOfferPause).second;
+}
+
 void PeerNetwork::send_snapshot(raft::Message message) {
+  if (!may_offer_snapshot(message.to)) return member_->snapshot_sent(message.to, false, 0);
   member_->send_snapshot([this, message = std::make_shared<raft::Message>(std::move(message))](base::Result<OutgoingSnapshot> begun) {
     const raft::NodeId to = message->to;
     // Wrong data must not spread.
@@ -273,6 +289,7 @@ void PeerNetwork::snapshot_sent(raft::NodeId to, raft::Index index, bool taken) 
 
 base::Result<std::unique_ptr<transport::IncomingSnapshot>> PeerNetwork::begin_snapshot(raft::Message message, transport::DatabaseForm form) {
   ETCDPP_TRY(origin_guard_->admit_snapshot(message.from, message.snapshot->metadata.index));
+  if (member_->wal_loop().room() == Room::kNone) return base::Error(Errc::kDiskFull);
   ETCDPP_ASSIGN(auto received, member_->snapshot_installer().begin(member_->state().cluster_id, message.snapshot->metadata, form));
   return std::make_unique<Arriving>(*member_, std::move(received), std::move(message), most_received_bytes_);
 }

@@ -66,6 +66,9 @@ constexpr base::Duration kNoProgress = std::chrono::seconds(30);
 /// How much of the events that all watchers have got stays in memory. Watchers that begin earlier read the database.
 constexpr std::size_t kWatchHistoryBytes = 1u << 20;
 
+/// The least room that the database keeps for a full disk. With the log's two segments, a member fits into 160 MB.
+constexpr std::uint64_t kReserveBytes = 12u << 20;
+
 /// As etcd, this only warns. What the member creates in the directory is private in any case.
 void check_permissions(const std::string& data_dir, base::Logger& logger) {
   using std::filesystem::perms;
@@ -264,6 +267,12 @@ base::Result<> Server::Running::open_member(Options& options, bool is_new) {
                              .run_slowly = [this](std::move_only_function<void()> what) { static_cast<void>(readers_.run(std::move(what))); },
                              .threads = true,
                              .logins = keyring_.get(),
+                             .reserve_bytes = kReserveBytes,
+                             .on_room =
+                                 [this](RoomFacts room) {
+                                   health_.set_room(room.ready());
+                                   if (room.stalled()) watch_->end_streams(base::Error(Errc::kDiskFull));
+                                 },
                          }));
   return {};
 }

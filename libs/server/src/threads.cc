@@ -28,10 +28,14 @@ Threads::Threads(Member& member, net::IoThreads& io, net::IoThreads& core_io, Wa
 Threads::~Threads() { stop(); }
 
 void Threads::start() {
+  // The disk may fill up at any moment, so the next segment, and with it the database's reserve, are there before the member serves.
+  member_.room_keeper().step(archiver_ ? archiver_->unarchived_segments() : 0);
   threads_.emplace_back([this] {
     name_thread("wal-prealloc");
     member_.preallocator().probe(member_.clock());
-    while (member_.preallocator().wait(prealloc_stop_.get_token())) member_.preallocator().step();
+    const auto keep_room = [this] { return member_.room_keeper().step(archiver_ ? archiver_->unarchived_segments() : 0); };
+    while (member_.preallocator().wait_for(prealloc_stop_.get_token(), keep_room())) {
+    }
   });
   threads_.emplace_back([this] {
     name_thread("commit");

@@ -61,6 +61,8 @@ std::string message_of(Errc code) {
     case Errc::kBadSnapshot: return "snapshot from another member cannot be used";
     case Errc::kSnapshotUnderway: return "another snapshot is already arriving at this member";
     case Errc::kNoStack: return "no thread with a large stack can be started";
+    case Errc::kDiskFull: return "etcdpp: the disk of this member is full; ask another member, and free space on this one";
+    case Errc::kDisksFull: return "etcdpp: the disks of too many members are full, and their reserves are used up; free space there";
     case Errc::kAnswerTooLarge: return "etcdpp: the answer would be larger than the 2 GiB that a message can have; ask for less at a time";
   }
   return "unknown server error";

@@ -8,7 +8,9 @@ namespace etcdpp::server {
 bool Waiters::add(std::uint64_t id, Waiter waiter) {
   Shard& s = shard(id);
   std::lock_guard lock(s.mutex);
-  return s.by_id.emplace(id, std::move(waiter)).second;
+  const auto [place, added] = s.by_id.emplace(id, std::move(waiter));
+  if (added) s.bytes += place->second.bytes;
+  return added;
 }
 
 bool Waiters::waits(std::uint64_t id) const {
@@ -24,6 +26,7 @@ std::optional<Waiter> Waiters::take(std::uint64_t id) {
   if (it == s.by_id.end()) return std::nullopt;
   std::optional<Waiter> waiter(std::move(it->second));
   s.by_id.erase(it);
+  s.bytes -= waiter->bytes;
   return waiter;
 }
 
@@ -48,6 +51,7 @@ std::vector<Waiter> Waiters::take_until(base::Instant Waiter::*field, base::Inst
         ++it;
         continue;
       }
+      s.bytes -= it->second.bytes;
       expired.push_back(std::move(it->second));
       it = s.by_id.erase(it);
     }
@@ -64,6 +68,15 @@ std::size_t Waiters::size() const {
     n += s.by_id.size();
   }
   return n;
+}
+
+std::size_t Waiters::bytes() const {
+  std::size_t sum = 0;
+  for (const Shard& s : shards_) {
+    std::lock_guard lock(s.mutex);
+    sum += s.bytes;
+  }
+  return sum;
 }
 
 void AnswerBatch::add(base::Executor* home, base::Task task) {

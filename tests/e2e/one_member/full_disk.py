@@ -32,8 +32,8 @@ def full_while_it_runs():
     check("full disk: the client is told", "database space exceeded" in out, f"{puts} puts, exit {code}: {out[-300:]}")
     check("full disk: after many puts", puts > 20, puts)
     server.alive("full disk")
-    check("full disk: an alarm stands", "NOSPACE" in server.ctl("endpoint", "status")[1] + server.ctl("alarm", "list")[1],
-          server.log()[-1000:])
+    check("full disk: its status says so", "disk of this member is full" in server.ctl("endpoint", "status")[1], server.log()[-1000:])
+    check("full disk: no alarm has to be cleared", server.ctl("alarm", "list") == (0, ""))
     check("full disk: reads go on", server.get(f"k{puts - 1}") == value.decode())
     check("full disk: ends in time", server.end() == -signal.SIGTERM)
 

@@ -69,6 +69,8 @@ CASES = {
     "MemberDiverged": (0, {"etcdpp_state_diverged": turns(0, 1)}),
     "DataDiffer": (0, {"etcdpp_state_mismatches_total": turns(0, 1)}),
     "Alarm": (0, {'etcd_debugging_server_alarms{alarm_type="NOSPACE",server_id="1"}': "_x120 1x120"}),
+    "DiskFull": (1, {"etcdpp_disk_full": turns(0, 2)}),
+    "DisksRefusePuts": (0, {"etcdpp_disk_full_refuses_puts": turns(0, 1)}),
     "DatabaseNearQuota": (
         10,
         {"etcd_mvcc_db_total_size_in_bytes": turns(79, 81), "etcd_server_quota_backend_bytes": "100x240"},

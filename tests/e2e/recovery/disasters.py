@@ -215,9 +215,9 @@ def members_lost(*_):
 
 # --- no room ------------------------------------------------------------------------------------------------------------------------
 
-def make_room(what, free=lambda process: None, **how):
-    """A few keys get new values until the cluster refuses them. `free` is what the operator does first, if anything. Returns a snapshot,
-    and the values that must be in it."""
+def make_room(what, alarm, **how):
+    """A few keys get new values until the cluster refuses them. Only the quota raises an `alarm`. Returns a snapshot, and the values
+    that must be in it."""
     member, values, code = Member(CTL, SERVER, f"{WORK}/{what.replace(' ', '-')}.etcd", **how).must_be_ready(), {}, 0
     for n in range(400):
         key, value = f"k{n % 10}", os.urandom(600_000).hex()
@@ -226,15 +226,14 @@ def make_room(what, free=lambda process: None, **how):
             break
         values[key] = value
     check(f"{what}: writes are refused", code != 0 and "database space exceeded" in text and len(values) == 10, text)
-    wait_until(f"{what}: the alarm is raised", lambda: "NOSPACE" in member.ctl("alarm", "list")[1])
+    wait_until(f"{what}: the alarm is raised, or not", lambda: ("NOSPACE" in member.ctl("alarm", "list")[1]) == alarm)
     commands = [problem["commands"] for problem in json.loads(member.ctl("status", "-w", "json")[1].splitlines()[0])["problems"]]
-    check(f"{what}: what status recommends", commands[0] == [f"etcdppctl --endpoints 127.0.0.1:{member.port} make-room"], commands)
-    free(member.process)
+    check(f"{what}: what status recommends", next(filter(None, commands)) == [f"etcdppctl --endpoints 127.0.0.1:{member.port} make-room"], commands)
     code, foretold = member.ctl("make-room", "--dry-run")
-    check(f"{what}: a dry run", code == 0 and "nothing has changed" in foretold and "NOSPACE" in member.ctl("alarm", "list")[1], foretold)
+    check(f"{what}: a dry run", code == 0 and "nothing has changed" in foretold and member.ctl("put", "new", "value")[0] != 0, foretold)
     code, done = member.ctl("make-room")
     revision = foretold.split("before revision ")[1].split(".")[0]
-    check(f"{what}: the dry run told the truth", code == 0 and f"before revision {revision} is removed" in done and "NOSPACE of m1 is cleared" in done, foretold + done)
+    check(f"{what}: the dry run told the truth", code == 0 and f"before revision {revision} is removed" in done and ("NOSPACE of m1 is cleared" in done) == alarm, foretold + done)
     check_equal(f"{what}: writes are accepted again", member.ctl("put", "new", "value"), (0, "OK\n"))
     check(f"{what}: no acknowledged write is lost", all(member.ctl("get", key, "--print-value-only")[1] == value + "\n" for key, value in values.items()))
     snapshot = f"{member.directory}.db"
@@ -244,15 +243,12 @@ def make_room(what, free=lambda process: None, **how):
 
 
 def quota_alarm(*_):
-    half_finished_restore(*make_room("a quota alarm", flags={"--quota-backend-bytes": str(24 << 20)}))
+    half_finished_restore(*make_room("a quota alarm", True, flags={"--quota-backend-bytes": str(24 << 20)}))
 
 
 def full_disk(*_):
-    """A limit on the size of files stands for it. There is room for the segments of the log, but not for a larger database. The operator
-    has deleted files of others before."""
-    free = resource.RLIM_INFINITY
-    make_room("a full disk", lambda process: resource.prlimit(process.pid, resource.RLIMIT_FSIZE, (free, free)),
-              preexec=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (72 << 20, free)))
+    """A limit on the size of files stands for it. There is room for the segments of the log, but not for a larger database."""
+    make_room("a full disk", False, preexec=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (72 << 20, 72 << 20)))
 
 
 def half_finished_restore(snapshot, values):

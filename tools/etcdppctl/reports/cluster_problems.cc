@@ -66,6 +66,7 @@ class Doctor {
   std::vector<Problem> examine() {
     if (auto standstill = report_.standstill()) problems_.push_back(*std::move(standstill));
     look_at_alarms();
+    look_at_disks();
     look_at_keys();
     for (const MemberAnswer& answer : report_.members) {
       if (answer.status) {
@@ -139,6 +140,23 @@ class Doctor {
         look_at_corruption(member, name);
       }
     }
+  }
+
+  void look_at_disks() {
+    bool puts_refused = false;
+    for (const MemberAnswer& answer : report_.members) {
+      if (!answer.status) continue;
+      puts_refused |= refuses_puts(*answer.status);
+      const std::string lack = lack_of_room(*answer.status).value_or("");
+      constexpr std::string_view kOwnDisk = "the disk of this member ";
+      if (!lack.starts_with(kOwnDisk)) continue;
+      add("The disk of " + answer.title() + " " + lack.substr(kOwnDisk.size(), lack.find(';') - kOwnDisk.size()) +
+          ". Free space there. The member then goes on by itself.");
+    }
+    if (puts_refused)
+      add_room(
+          "No majority of the members has room on its disks, so the cluster refuses puts until it has. If no space can "
+          "be freed, delete keys, and remove the history.");
   }
 
   /// `member` is null if the alarm names none that is in the cluster.
@@ -218,7 +236,7 @@ class Doctor {
           ", although member " + hex(leader) +
           " leads, so its clients cannot write. Check whether it and the other members reach each other at their peer "
           "URLs.");
-    } else if (leader != 0 && !answer.diverged() && !answer.read_error.value_or("").empty()) {
+    } else if (leader != 0 && !answer.diverged() && !lack_of_room(status) && !answer.read_error.value_or("").empty()) {
       add(name + " does not serve a linearizable read: " + *answer.read_error +
           ". Look at its log, its disk, and its connections to the other members.");
     }
@@ -226,7 +244,8 @@ class Doctor {
       add(name + " answers at " + answer.endpoint + ", but not where it tells clients to find it: " + answer.error +
           ". Check its --advertise-client-urls.");
     for (const std::string& error : status.errors())
-      if (!alarm_in(error) && !error.contains(kDivergedError) && !(status.leader() == 0 && error.contains("no leader")))
+      if (!alarm_in(error) && !error.contains(kDivergedError) && !is_about_room(error) &&
+          !(status.leader() == 0 && error.contains("no leader")))
         add(name + " reports: " + error + ".");
   }
 
@@ -245,7 +264,7 @@ class Doctor {
 
   void look_at_progress(const MemberAnswer& answer, const pb::StatusResponse& status) {
     const std::uint64_t behind = newest_ - std::min(newest_, status.raftappliedindex());
-    if (behind > kFarBehind)
+    if (behind > kFarBehind && !lack_of_room(status))
       add(answer.title() + " is " + std::to_string(behind) + " entries behind. Look at its disk and its network.");
     // The leader promotes a learner that has nine tenths of its log.
     if (status.islearner() && status.leader() != 0 && behind < kFarBehind / 10 && behind <= newest_ / 10 &&

@@ -49,6 +49,16 @@ bool MemberAnswer::diverged() const {
   return page.diverged || (status && std::ranges::any_of(status->errors(), [](const std::string& text) { return text.contains(kDivergedError); }));
 }
 
+bool is_about_room(const std::string& error) { return error.starts_with("etcdpp: ") && error.contains("; free space"); }
+
+std::optional<std::string> lack_of_room(const pb::StatusResponse& status) {
+  const auto error = std::ranges::find_if(status.errors(), is_about_room);
+  if (error == status.errors().end()) return std::nullopt;
+  return error->substr(error->find(' ') + 1);
+}
+
+bool refuses_puts(const pb::StatusResponse& status) { return lack_of_room(status).value_or("").contains("so the cluster refuses"); }
+
 bool MemberAnswer::serves() const {
   return status && !member.islearner() && status->leader() != 0 && !diverged() && read_error.value_or("").empty();
 }

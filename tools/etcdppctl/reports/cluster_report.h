@@ -129,6 +129,12 @@ std::optional<etcdserverpb::AlarmMember> alarm_in(const std::string& error);
 
 /// Whether a member has the alarm NOSPACE because its disk is full. Its database is far below the quota in that case.
 bool has_full_disk(const MemberAnswer& answer);
+/// Whether this is the error with which etcdppd tells in its status that its disk or those of a majority are full.
+bool is_about_room(const std::string& error);
+/// That error, without the name of the program.
+std::optional<std::string> lack_of_room(const etcdserverpb::StatusResponse& status);
+/// Whether it says that no majority has room.
+bool refuses_puts(const etcdserverpb::StatusResponse& status);
 /// The size that counts against the quota after `make-room`, which cannot defragment a learner. etcdpp counts only the
 /// part that is in use, and etcd the whole file.
 std::int64_t size_of_learner(const MemberAnswer& answer, const etcdserverpb::StatusResponse& status);

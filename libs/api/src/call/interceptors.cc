@@ -25,6 +25,10 @@ void add_interceptors(net::GrpcServer& server, const MemberState& member, Client
     if (member.diverged.load(std::memory_order_relaxed) && !serves_when_diverged(call.method().path)) return status_of(base::Error(Errc::kDiverged));
     return {};
   });
+  server.add_interceptor([&member](net::GrpcCall& call) -> net::Status {
+    if (member.room.load().stalled() && call.method().path == "/etcdserverpb.Watch/Watch") return status_of(base::Error(Errc::kDiskFull));
+    return {};
+  });
   server.add_interceptor([&versions](net::GrpcCall& call) -> net::Status {
     const std::string_view version = call.metadata("client-api-version");
     if (!version.empty() && !base::is_utf8(version)) return status_of(base::Error(Errc::kInvalidClientApiVersion));

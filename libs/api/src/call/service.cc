@@ -1,5 +1,7 @@
 #include <etcdpp/api/call/service.h>
 
+#include <utility>
+
 #include <etcdpp/mvcc/key_value.h>
 #include <etcdpp/raft/errc.h>
 #include <etcdpp/state/errc.h>
@@ -42,7 +44,20 @@ void Service::propose_then(net::CallRef call, const Caller& caller, RequestField
       home);
 }
 
+bool Service::disks_take_puts(const Storage& storage) const {
+  const RoomFacts room = cluster_.state().room;
+  if (room.refuses_puts) return false;
+  if (room.own != Room::kDiskFull || room.others_have_more) return true;
+  // A burst of puts must not use up the reserves before the first of them is applied.
+  const std::uint64_t coming = cluster_.coming_bytes();
+  return coming == 0 || std::cmp_less(coming, storage.room_left().above_reserve);
+}
+
 bool Service::has_space(net::CallRef& call, const Storage& storage, std::uint64_t cost) {
+  if (cost != 0 && !disks_take_puts(storage)) {
+    refuse(*call, base::Error(Errc::kNoSpace));
+    return false;
+  }
   if (storage.quota().available(storage.sizes().quota, cost)) return true;
   const Alarm alarm{cluster_.state().member_id, AlarmKind::kNoSpace};
   if (cluster_.facts()->alarms.active().contains(alarm)) {

@@ -32,6 +32,7 @@ StatusCode code_of(Errc e) {
     case Errc::kDowngradeTarget:
     case Errc::kRequestTooLarge: return StatusCode::kInvalidArgument;
     case Errc::kNoSpace:
+    case Errc::kDisksFull:
     case Errc::kAnswerTooLarge: return StatusCode::kResourceExhausted;
     case Errc::kCorrupt: return StatusCode::kDataLoss;
     case Errc::kNotEnoughStarted:
@@ -45,6 +46,7 @@ StatusCode code_of(Errc e) {
     case Errc::kTimeoutConnectionLost:
     case Errc::kUnhealthyCluster:
     case Errc::kDiverged:
+    case Errc::kDiskFull:
     case Errc::kTimeoutWaitingForApply: return StatusCode::kUnavailable;
     case Errc::kNotLeader:
     case Errc::kNotSupportedForLearner:

@@ -63,6 +63,10 @@ void health(const HealthSources& from, net::HttpExchangePtr exchange) {
   const auto serializable = request.query_values("serializable");
   const bool local = !serializable.empty() && serializable.front() == "true";
   if (from.cluster.state().diverged) return answer_health(from, *exchange, make_error_code(Errc::kDiverged).message());
+  // As with the alarm, a probe that would restart the member can leave this out.
+  const RoomFacts room = from.cluster.state().room;
+  if ((!room.ready() || room.refuses_puts) && std::ranges::find(excluded, alarm_name(AlarmKind::kNoSpace)) == excluded.end())
+    return answer_health(from, *exchange, room.own == Room::kEnough ? "NOSPACE: the disks of other members are full" : "NOSPACE: the disk of this member is full");
   const auto facts = from.cluster.facts();
   for (const Alarm& alarm : facts->alarms.active()) {
     if (std::ranges::find(excluded, alarm_name(alarm.kind)) != excluded.end()) continue;
@@ -87,9 +91,10 @@ void health(const HealthSources& from, net::HttpExchangePtr exchange) {
 
 constexpr std::string_view kLinearizableRead = "linearizable_read";
 constexpr std::string_view kDatabaseCommit = "database_commit";
+constexpr std::string_view kDiskSpace = "disk_space";
 constexpr std::array<std::string_view, 1> kLivez{"serializable_read"};
-constexpr std::array<std::string_view, 5> kReadyz{"data_corruption", "serializable_read", kLinearizableRead, "non_learner",
-                                                  kDatabaseCommit};
+constexpr std::array<std::string_view, 6> kReadyz{"data_corruption", "serializable_read", kLinearizableRead, "non_learner",
+                                                  kDatabaseCommit, kDiskSpace};
 
 /// Runs a check that has an immediate result. The result is empty for success.
 std::string failure_of(std::string_view check, const HealthSources& from) {
@@ -97,6 +102,7 @@ std::string failure_of(std::string_view check, const HealthSources& from) {
   if (check == "data_corruption") return from.cluster.facts()->alarms.any(AlarmKind::kCorrupt) ? "alarm activated: CORRUPT" : "";
   if (check == "serializable_read") return read_failure(from);
   if (check == "non_learner") return from.cluster.state().learner.load(std::memory_order_relaxed) ? "not supported for learner" : "";
+  if (check == kDiskSpace) return from.cluster.state().room.load().ready() ? "" : from.cluster.lack_of_room();
   const base::Duration waiting = base::Duration(from.cluster.state().uncommitted_for.load(std::memory_order_relaxed));
   if (waiting < MemberState::kLateCommit) return {};
   return fmt::format("changes have been waiting for their commit to {} for {}", from.storage.database()->path(), config::go_duration(waiting));
@@ -109,7 +115,7 @@ struct Report {
   bool failed = false;
 
   void add(const HealthSources& from, std::string_view check, const std::string& failure) {
-    if (check == kDatabaseCommit && failure.empty()) return;
+    if ((check == kDatabaseCommit || check == kDiskSpace) && failure.empty()) return;
     from.basics.metrics.health_checks.count(type, check, failure.empty());
     failed |= !failure.empty();
     text += failure.empty() ? fmt::format("[+]{} ok\n", check) : fmt::format("[-]{} failed: {}\n", check, failure);

@@ -56,6 +56,9 @@ void MetricsPage::collect_server(Families& families) const {
   families.counter("etcd_server_heartbeat_send_failures_total", "Heartbeats that left more than an interval late.", number(state.late_heartbeats.load()));
   families.gauge("etcd_server_snapshot_apply_in_progress_total", "1 while a snapshot from another member is being installed.", metrics.installing_snapshot);
   families.gauge("etcdpp_state_diverged", "1 if the data of this member differ from those of a majority.", state.diverged);
+  const RoomFacts room = state.room;
+  families.gauge("etcdpp_disk_full", "0 while this member has room; 1 if a disk is full; 2 if only its reserve is left; 3 if it applies nothing.", std::to_underlying(room.own));
+  families.gauge("etcdpp_disk_full_refuses_puts", "1 while no majority of the members has room for puts.", room.refuses_puts);
   families.counter("etcdpp_state_mismatches_total", "Comparisons in which the data of the members differed.", number(metrics.state_mismatches.value()));
   metrics.promotions.collect(families);
   families.gauge("etcd_server_proposals_applied_total", "Index of the last entry applied.", number(state.applied.load()));

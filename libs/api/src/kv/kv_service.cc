@@ -8,6 +8,7 @@
 #include <etcdpp/query/answer_size.h>
 #include <etcdpp/query/range_selection.h>
 #include <etcdpp/query/range_selector.h>
+#include <etcdpp/query/deletion_size.h>
 #include <etcdpp/query/read_allowance.h>
 #include <etcdpp/query/read_only_txn.h>
 #include <etcdpp/state/apply/quota.h>
@@ -103,7 +104,7 @@ void KvService::put(net::CallRef call, const Caller& caller, std::string_view me
   if (!parse_request(request, message, *call)) return;
   if (const auto checked = check_put_request(request); !checked) return refuse(*call, checked.error());
   const std::uint64_t cost = quota_cost(request);
-  const bool full = !shared_.storage.quota().available(shared_.storage.sizes().quota, cost);
+  const bool full = !shared_.storage.quota().available(shared_.storage.sizes().quota, cost) || !disks_take_puts(shared_.storage);
   if (full && gate_.expects_to_allow(caller, request) && !has_space(call, shared_.storage, cost)) return;
   propose<etcdserverpb::PutResponse>(std::move(call), caller, RequestField::kPut, message);
 }
@@ -113,6 +114,7 @@ void KvService::delete_range(net::CallRef call, const Caller& caller, std::strin
   if (!parse_request(request, message, *call)) return;
   if (const auto checked = check_delete_range_request(request); !checked) return refuse(*call, checked.error());
   if (request.prev_kv() && gate_.expects_to_allow(caller, request) && !answer_fits(*call, request)) return;
+  if (cluster_.state().room.load().refuses_puts && gate_.expects_to_allow(caller, request) && !deletions_fit(*call, request)) return;
   propose_and_read<etcdserverpb::DeleteRangeResponse>(std::move(call), caller, RequestField::kDeleteRange, message);
 }
 
@@ -132,6 +134,7 @@ void KvService::txn(net::CallRef call, const Caller& caller, std::string_view me
   }
   const bool allowed = gate_.expects_to_allow(caller, request);
   if (allowed && (!answer_fits(*call, request) || !has_space(call, shared_.storage, quota_cost(request)))) return;
+  if (allowed && cluster_.state().room.load().refuses_puts && !deletions_fit(*call, request)) return;
   auto memory = memory_for(request, message.size());
   if (!memory) return refuse(*call, base::Error(Errc::kTooManyRequests));
   if (!allowed || !compares_much(*shared_.storage.views().current(), request))
@@ -159,6 +162,19 @@ bool KvService::answer_fits(net::GrpcCall& call, const Request& request) {
   const std::uint64_t bytes = least_answer_bytes(view->index, view->revision, request);
   if (bytes <= kLargestMessage) return true;
   call.finish(too_large(bytes));
+  return false;
+}
+
+template <typename Request>
+bool KvService::deletions_fit(net::GrpcCall& call, const Request& request) {
+  const backend::RoomLeft left = shared_.storage.room_left();
+  // This member lacks room for its log. Otherwise, a member whose database grows takes the others' reserves to be whole.
+  if (left.grows && cluster_.state().room.load().own >= Room::kReserve) return true;
+  const std::int64_t room = left.reserve + (left.grows ? 0 : left.above_reserve);
+  const mvcc::ViewRef view = shared_.storage.views().current();
+  if (tombstone_bytes(view->index, view->revision, request) <= room) return true;
+  call.finish(net::StatusCode::kResourceExhausted,
+              "etcdpp: the disks are full, and the reserve is too small to delete so many keys at once; delete a part of them, run `etcdppctl make-room`, and go on");
   return false;
 }
 
@@ -214,6 +230,7 @@ bool KvService::answer_long_txn(net::GrpcCall& call, const PermittedReader& read
 void KvService::compact(net::CallRef call, const Caller& caller, std::string_view message) {
   etcdserverpb::CompactionRequest request;
   if (!parse_request(request, message, *call)) return;
+  if (request.physical() && shared_.storage.room_left().blocked) return refuse(*call, base::Error(Errc::kDiskFull));
   propose<etcdserverpb::CompactionResponse>(std::move(call), caller, RequestField::kCompaction, message);
 }
 

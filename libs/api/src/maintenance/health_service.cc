@@ -1,6 +1,7 @@
 #include <etcdpp/api/maintenance/health_service.h>
 
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include <etcdpp/api/call/service.h>
@@ -12,6 +13,8 @@ namespace etcdpp::server {
 namespace {
 
 using grpc::health::v1::HealthCheckResponse;
+
+constexpr std::string_view kNoRoom = "the disk is full";
 
 HealthCheckResponse::ServingStatus health_of(bool serving) {
   return serving ? HealthCheckResponse::SERVING : HealthCheckResponse::NOT_SERVING;
@@ -98,11 +101,28 @@ void HealthService::give_up(std::string_view reason) {
 }
 
 void HealthService::set_serving(bool serving, std::string_view reason) {
-  std::vector<std::shared_ptr<Stream>> streams;
   {
     std::lock_guard lock(mutex_);
     if (serving && given_up_) return;
-    serving_ = serving;
+    wants_to_serve_ = serving;
+  }
+  announce(serving ? kNoRoom : reason);
+}
+
+void HealthService::set_room(bool ready) {
+  {
+    std::lock_guard lock(mutex_);
+    if (std::exchange(has_room_, ready) == ready) return;
+  }
+  announce(kNoRoom);
+}
+
+void HealthService::announce(std::string_view reason) {
+  std::vector<std::shared_ptr<Stream>> streams;
+  bool serving = false;
+  {
+    std::lock_guard lock(mutex_);
+    serving_ = serving = wants_to_serve_ && has_room_;
     streams.assign(streams_.begin(), streams_.end());
   }
   if (serving)

@@ -1,6 +1,7 @@
 #include <etcdpp/api/watch/watch_service.h>
 
 #include <algorithm>
+#include <unordered_set>
 #include <utility>
 
 #include "call/leader_watch.h"
@@ -43,6 +44,18 @@ class WatchService::ThreadStreams final : private net::Timer {
   void await_progress() {
     if (const auto due = hub().next_progress()) wake_by(*due);
   }
+  void opened(net::GrpcCall& call) { calls_.insert(&call); }
+  void closed(net::GrpcCall& call) { calls_.erase(&call); }
+  /// Threads: any.
+  void end_all(net::Status status) {
+    thread_.post([this, status = std::move(status)] {
+      // A call that ends leaves the set.
+      std::vector<net::CallRef> open;
+      for (net::GrpcCall* call : calls_) open.push_back(call->ref());
+      for (const net::CallRef& call : open)
+        if (!call->done()) call->abort(status);
+    });
+  }
   BlockPool& pool() { return pool_; }
   void sweep_soon() { wake_by(thread_.now() + kSweepInterval); }
 
@@ -60,6 +73,7 @@ class WatchService::ThreadStreams final : private net::Timer {
   net::IoThread& thread_;
   HubHost host_;
   BlockPool pool_;
+  std::unordered_set<net::GrpcCall*> calls_;
   std::size_t unsent_ = 0;  // of all streams, as of their last responses; without long responses
 };
 
@@ -74,10 +88,12 @@ class WatchStream final : public net::GrpcStream, private mvcc::WatchSink {
       thread_.hub().on_room(*stream_);
       thread_.host().schedule();
     });
+    thread_.opened(call);
     thread_.await_progress();
     thread_.host().note_stats();
   }
   ~WatchStream() override {
+    thread_.closed(call_);
     call_.set_on_writable(0, {});
     thread_.note_unsent(unsent_, 0);
     thread_.hub().close(*stream_);
@@ -226,6 +242,10 @@ void WatchService::add_methods() {
     return end_without_leader(call, cluster_.state(), basics_.config.election_timeout,
                               std::make_unique<WatchStream>(*this, call, *threads_.at(&call.executor())));
   });
+}
+
+void WatchService::end_streams(const base::Error& why) {
+  for (const auto& [thread, streams] : threads_) streams->end_all(status_of(why));
 }
 
 WatchStats WatchService::stats() const {

@@ -49,8 +49,10 @@ void Proposer::propose_conf_change(raft::ConfChange change, Done<ResponseMessage
 
 void Proposer::submit(std::uint64_t id, raft::EntryType type, base::SharedBytes payload, Done<ResponseMessage> done,
                       base::Executor& home, raft::Term only_in_term) {
+  if (const RoomFacts room = member_.room; room.stalled() || room.stands_still)
+    return done(base::Error(room.stands_still ? Errc::kDisksFull : Errc::kDiskFull));
   const base::Instant now = clock_.now();
-  waiters_.add(id, {std::move(done), &home, now + limits_.request_timeout, now});
+  waiters_.add(id, {std::move(done), &home, now + limits_.request_timeout, now, payload.size()});
   const auto ticks = static_cast<std::uint32_t>(limits_.request_timeout / limits_.tick);
   if (raft_.propose(id, type, std::move(payload), ticks, only_in_term)) return;
   if (auto waiter = waiters_.take(id)) waiter->done(raft_.stopping() ? base::Error(Errc::kStopped) : base::Error(raft::Errc::kInboxFull));

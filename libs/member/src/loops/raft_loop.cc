@@ -2,6 +2,8 @@
 #include <etcdpp/member/loops/raft_loop.h>
 
 #include <algorithm>
+#include <tuple>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -21,7 +23,8 @@ RaftLoop::RaftLoop(raft::RawNode raw, std::unique_ptr<raft::MemoryStorage> stora
       unsent_(ports_.waiters, ports_.heartbeat_interval) {}
 
 void RaftLoop::tick() {
-  node_.tick();
+  // A member that takes no entries must not campaign.
+  if (!ports_.member.room.load().stalled() || ports_.member.is_leader()) node_.tick();
   node_.run([this] {
     const base::Instant now = ports_.clock.now();
     const base::Duration silence = now - std::exchange(last_tick_, now);
@@ -30,6 +33,8 @@ void RaftLoop::tick() {
     if (node_.raw().soft_state().role != raft::Role::kLeader) return;
     const raft::Status status = node_.raw().status();
     if (status.progress.size() > 1) note_late_heartbeats(silence, status.progress.size() - 1);
+    // RoomWatch knows whether another member would do better.
+    if (ports_.member.room.load().own >= Room::kReserve) return;
     const base::Duration uncommitted(ports_.member.uncommitted_for.load(std::memory_order_relaxed));
     const bool waits = uncommitted > (apply_->waits_for_commit() ? base::Duration::zero() : MemberState::kLateCommit);
     const auto successor = standstill_.look(now, status, waits);
@@ -58,6 +63,9 @@ bool RaftLoop::propose(std::uint64_t id, raft::EntryType type, base::SharedBytes
 }
 
 bool RaftLoop::step() {
+  // Reads could wait for entries that this member does not apply.
+  if (const RoomFacts room = ports_.member.room; room.stalled())
+    ports_.read_indexer.fail_all(base::Error(room.stands_still ? Errc::kDisksFull : Errc::kDiskFull), answers_);
   bool did = ports_.read_indexer.step(answers_);
   did |= node_.step();
   if (node_.stopped()) ports_.read_indexer.fail_all(base::Error(Errc::kStopped), answers_);
@@ -162,6 +170,15 @@ void RaftLoop::message_refused(raft::NodeId from, raft::MessageType type, const 
                       {{"from", base::hex(from)}, {"type", raft::to_string(type)}, {"error", why.message()}});
 }
 
+// A member without room would have to keep in memory what it cannot write. It still answers heartbeats, and the leader sends
+// the entries again.
+bool RaftLoop::admits(const raft::Message& message) {
+  using enum raft::MessageType;
+  const bool needs_disk = message.type == kApp || message.type == kProp || message.type == kVote || message.type == kPreVote || message.type == kTimeoutNow;
+  if (needs_disk && ports_.member.room.load().stalled()) return false;
+  return succession_.admits(message);
+}
+
 void RaftLoop::append_durable(std::vector<raft::Message> responses) { route(std::move(responses)); }
 void RaftLoop::apply_done(std::vector<raft::Message> responses) { route(std::move(responses)); }
 
@@ -221,7 +238,10 @@ void RaftLoop::move_leader(raft::NodeId to, base::Instant deadline, Done<void> d
     const raft::Status status = raw.status();
     const raft::ProgressStatus* successor = nullptr;
     // Raft clears recent_active once per election timeout, so a member without it may be well.
-    const auto rank = [](const raft::ProgressStatus& member) { return std::pair(member.recent_active, member.match); };
+    const auto rank = [&](const raft::ProgressStatus& member) {
+      const int room = member.match >= status.committed ? -std::to_underlying(ports_.room_of(member.id)) : -std::to_underlying(Room::kReserve);
+      return std::tuple(room, member.recent_active, member.match);
+    };
     for (const raft::ProgressStatus& member : status.progress) {
       const bool fits = to == raft::kNone ? member.id != status.id && ports_.peers.active_since(member.id) : member.id == to;
       if (fits && !member.is_learner && (!successor || rank(member) > rank(*successor))) successor = &member;

@@ -2,9 +2,11 @@
 #include <etcdpp/member/loops/wal_loop.h>
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 
 #include <etcdpp/base/failpoint.h>
+#include <etcdpp/base/no_space.h>
 #include <etcdpp/state/known_bugs.h>
 
 namespace etcdpp::server {
@@ -41,27 +43,61 @@ void WalLoop::release(wal::SnapshotMarker marker, std::function<void()> released
 
 base::Result<bool> WalLoop::step() {
   awaited_ = false;
-  if (!mailbox_.take(taken_)) return seal_if_due();
+  const bool took = mailbox_.take(taken_);
+  if (!took && without_room_.empty()) return seal_if_due();
+  const std::size_t waited = without_room_.size();
+  taken_.insert(taken_.begin(), std::make_move_iterator(without_room_.begin()), std::make_move_iterator(without_room_.end()));
+  without_room_.clear();
   for (Work& work : taken_) {
-    if (auto* message = std::get_if<raft::Message>(&work)) {
-      if (message->snapshot) ETCDPP_TRY(install(*message));
-      else ETCDPP_TRY(log_->append({message->term, message->vote, message->commit}, message->entries));
-      waiting_.push_back(std::move(message->responses));
+    if (auto* release = std::get_if<Release>(&work)) {
+      ETCDPP_TRY(write_marker(*release));
       continue;
     }
-    // There is already a hard state that commits the marker, and everything before it is durable.
-    Release& release = std::get<Release>(work);
-    ETCDPP_TRY(sync_and_acknowledge());
-    // A start reads from the last marker, so an older one must not follow that of a newer state.
-    if (release.marker.index > installed_index_ || has_bug(KnownBug::kOlderMarker)) {
-      ETCDPP_TRY(log_->save_snapshot(release.marker));
-      ETCDPP_TRY(log_->release_to(release.marker.index));
-    }
-    release.released();
+    ETCDPP_ASSIGN(const bool written, without_room_.empty() ? write(std::get<raft::Message>(work)) : false);
+    if (!written) without_room_.push_back(std::move(work));
   }
   ETCDPP_TRY(sync_and_acknowledge());
   ETCDPP_TRY(seal_if_due());
+  lacks_room_.store(!without_room_.empty(), std::memory_order_relaxed);
+  locked_segments_.store(log_->locked_segments(), std::memory_order_relaxed);
+  return took || without_room_.size() < waited;
+}
+
+base::Result<bool> WalLoop::write(raft::Message& message) {
+  ETCDPP_ASSIGN(const bool fits, log_->make_room(message.entries));
+  if (!fits) return false;
+  if (message.term != 0) message.commit = std::max(message.commit, least_commit_);
+  if (message.snapshot) {
+    ETCDPP_ASSIGN(const bool installed, install(message));
+    if (!installed) return false;
+  } else {
+    ETCDPP_TRY(log_->append({message.term, message.vote, message.commit}, message.entries));
+  }
+  waiting_.push_back(std::move(message.responses));
   return true;
+}
+
+base::Result<> WalLoop::write_marker(Release& release) {
+  // There is already a hard state that commits the marker, unless it waits for room. The marker must not wait behind it, because
+  // the segments that it releases may be the only room there is. Its entries are applied, so they are committed and in this log.
+  if (!without_room_.empty()) {
+    least_commit_ = release.marker.index;
+    ETCDPP_TRY(log_->commit_up_to(least_commit_));
+  }
+  ETCDPP_TRY(sync_and_acknowledge());
+  // A start reads from the last marker, so an older one must not follow that of a newer state.
+  if (release.marker.index > installed_index_ || has_bug(KnownBug::kOlderMarker)) {
+    ETCDPP_TRY(log_->save_snapshot(release.marker));
+    ETCDPP_TRY(log_->release_to(release.marker.index));
+  }
+  release.released();
+  return {};
+}
+
+Room WalLoop::room() const {
+  if (lacks_room_.load(std::memory_order_relaxed)) return Room::kNone;
+  const wal::Preallocator& next_segment = log_->preallocator();
+  return next_segment.lacks_space() && log_->room_in_segment() < next_segment.segment_size() / 4 ? Room::kReserve : Room::kEnough;
 }
 
 // Later syncs do not move the time, so a busy member sets its alarm, and writes a seal alone, only once per kSealDelay.
@@ -78,10 +114,12 @@ base::Result<bool> WalLoop::seal_if_due() {
 
 // A crash leaves either a log without a valid marker, and then the old state is still there; or one that continues after
 // the marker, and then the new state is there.
-base::Result<> WalLoop::install(raft::Message& message) {
+base::Result<bool> WalLoop::install(raft::Message& message) {
   ETCDPP_TRY(sync_and_acknowledge());
   const raft::SnapshotMetadata& metadata = message.snapshot->metadata;
-  ETCDPP_TRY(snapshots_.before_marker(metadata));
+  const base::Result<> ready = snapshots_.before_marker(metadata);
+  if (!ready && base::is_no_space(ready.error())) return false;
+  ETCDPP_TRY(ready);
   ETCDPP_TRY(log_->append_snapshot({metadata.index, metadata.term, metadata.conf_state}));
   ETCDPP_TRY(log_->append({message.term, message.vote, message.commit}, {}));
   ETCDPP_TRY(log_->append({}, message.entries));
@@ -89,7 +127,8 @@ base::Result<> WalLoop::install(raft::Message& message) {
   installed_index_ = metadata.index;
   snapshot_waits_.store(false, std::memory_order_release);
   ETCDPP_TRY(snapshots_.after_marker());
-  return log_->release_to(metadata.index);
+  ETCDPP_TRY(log_->release_to(metadata.index));
+  return true;
 }
 
 base::Duration WalLoop::present_sync() const {

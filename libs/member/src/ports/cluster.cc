@@ -5,6 +5,7 @@
 #include <etcdpp/member/loops/peers.h>
 #include <etcdpp/member/loops/raft_loop.h>
 #include <etcdpp/member/loops/task_loop.h>
+#include <etcdpp/member/room/room_watch.h>
 #include <etcdpp/state/apply/apply_loop.h>
 
 #include <etcdserverpb/rpc.pb.h>
@@ -19,6 +20,10 @@ std::optional<std::uint64_t> Cluster::peer_without_users() const {
     if (parts_.peers.lacks_users(id)) return id;
   return std::nullopt;
 }
+
+std::string Cluster::lack_of_room() const { return parts_.room.explanation(); }
+
+std::uint64_t Cluster::coming_bytes() const { return parts_.proposer.pending_bytes() * facts()->membership.members().size(); }
 
 void Cluster::raft_status(std::function<void(raft::Status)> reply) const {
   parts_.raft.status(std::move(reply));

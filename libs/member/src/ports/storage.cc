@@ -4,6 +4,7 @@
 
 #include <etcdpp/member/loops/wal_loop.h>
 #include <etcdpp/state/apply/apply_loop.h>
+#include <etcdpp/state/errc.h>
 #include <etcdpp/state/present_state.h>
 
 namespace etcdpp::server {
@@ -12,11 +13,16 @@ backend::Sizes Storage::sizes() const {
   return parts_.present.backend()->sizes();
 }
 
+backend::RoomLeft Storage::room_left() const {
+  return parts_.present.backend()->commit_loop().room_left();
+}
+
 std::shared_ptr<const backend::Database> Storage::database() const {
   return parts_.present.backend()->database();
 }
 
 void Storage::commit(std::function<void(base::Result<std::shared_ptr<const backend::Database>>)> then) const {
+  if (room_left().blocked) return then(base::Error(Errc::kDiskFull));
   parts_.apply.post([then = std::move(then)](ApplyLoop& loop) mutable {
     backend::Backend& backend = loop.state().backend;
     backend.request_commit([&backend, then = std::move(then)](const base::Result<backend::Commit>& committed) {
@@ -28,6 +34,7 @@ void Storage::commit(std::function<void(base::Result<std::shared_ptr<const backe
 }
 
 void Storage::defragment(backend::DefragmentDone done) const {
+  if (room_left().blocked) return done(base::Error(Errc::kDiskFull));
   // Buffered writes are committed first, so that the size after the defragmentation includes them.
   parts_.apply.post([done = std::move(done)](ApplyLoop& loop) mutable {
     loop.state().backend.request_commit([](const auto&) {});

@@ -8,6 +8,7 @@
 #include <etcdpp/backend/received_database.h>
 #include <etcdpp/base/failpoint.h>
 #include <etcdpp/base/human_bytes.h>
+#include <etcdpp/base/no_space.h>
 #include <etcdpp/base/remove_in_pieces.h>
 #include <etcdpp/bolt/errc.h>
 #include <etcdpp/config/duration.h>
@@ -86,7 +87,16 @@ base::Result<> ReceivedSnapshot::begin_database() {
   return {};
 }
 
-base::Result<> ReceivedSnapshot::write(base::BytesView bytes) {
+base::Result<> ReceivedSnapshot::noted(base::Result<> result) {
+  if (result || (result.error().code != backend::Errc::kNoSpace && !base::is_no_space(result.error()))) return result;
+  lacked_room_ = true;
+  return base::Error(backend::Errc::kNoSpace, result.error().context);
+}
+
+base::Result<> ReceivedSnapshot::write(base::BytesView bytes) { return noted(take(bytes)); }
+base::Result<> ReceivedSnapshot::finish() { return noted(complete()); }
+
+base::Result<> ReceivedSnapshot::take(base::BytesView bytes) {
   if (body_) {
     ETCDPP_TRY(body_->write_at(written_, bytes));
   } else {
@@ -103,7 +113,7 @@ base::Result<> ReceivedSnapshot::write(base::BytesView bytes) {
   return may_continue();
 }
 
-base::Result<> ReceivedSnapshot::finish() {
+base::Result<> ReceivedSnapshot::complete() {
   const base::Instant begin = options_.clock.now();
   if (body_) {
     ETCDPP_TRY(explained(convert()));
@@ -112,11 +122,11 @@ base::Result<> ReceivedSnapshot::finish() {
     ETCDPP_TRY(check(check_.facts()));
   }
   ETCDPP_FAILPOINT("receivedSnapshotBeforeFinish");
-  const base::Instant complete = options_.clock.now();
+  const base::Instant whole = options_.clock.now();
   ETCDPP_TRY(fresh_->finish());
-  last_sync_ = options_.clock.now() - complete;
+  last_sync_ = options_.clock.now() - whole;
   fresh_.reset();
-  if (!body_exists_) return {};
+  if (!body_exists_) return may_continue();
   ETCDPP_TRY(base::remove_in_pieces(options_.env, body_path_));
   body_exists_ = false;
   options_.logger.info("converted the database of another member",

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <etcdpp/base/failpoint.h>
+#include <etcdpp/base/no_space.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/small_buckets.h>
 #include <etcdpp/wal/snapshot_file.h>
@@ -14,6 +15,10 @@ namespace {
 
 /// How often raft is asked again while there is no leader.
 constexpr int kTries = 20;
+/// For how long snapshots are refused after one that had no room, unless the free space grows by more than it wavers.
+constexpr base::Duration kHopelessFor = std::chrono::seconds(10);
+constexpr base::Duration kNextOfferWithin = std::chrono::seconds(4);
+constexpr std::uint64_t kWavering = 1u << 20;
 
 bool same_members(raft::ConfState a, raft::ConfState b) {
   for (raft::ConfState* state : {&a, &b}) {
@@ -27,6 +32,7 @@ bool same_members(raft::ConfState a, raft::ConfState b) {
 
 base::Result<std::shared_ptr<ReceivedSnapshot>> SnapshotInstaller::begin(std::uint64_t cluster_id, const raft::SnapshotMetadata& metadata,
                                                                              proto::DatabaseForm form) {
+  if (is_hopeless()) return base::Error(backend::Errc::kNoSpace, ports_.config.effective_data_dir() + " has no more room than at the last attempt");
   if (underway_.exchange(true)) return base::Error(Errc::kSnapshotUnderway);
   // Apply may still be busy with a long entry, and not have taken the last snapshot.
   if (ports_.present.get()->opened_index() < accepted_index_) {
@@ -34,12 +40,15 @@ base::Result<std::shared_ptr<ReceivedSnapshot>> SnapshotInstaller::begin(std::ui
     return base::Error(Errc::kSnapshotUnderway);
   }
   const std::shared_ptr<backend::Backend> present = ports_.present.backend();
+  const std::uint64_t free = free_space();
   auto begun = ReceivedSnapshot::begin(ports_.state_options(), *present, cluster_id, metadata, form);
   if (!begun) {
+    if (begun.error().code == backend::Errc::kNoSpace || base::is_no_space(begun.error())) note_lack_of_room(free);
     underway_ = false;
     return begun.error();
   }
-  const std::shared_ptr<ReceivedSnapshot> received(begun->release(), [this, present](ReceivedSnapshot* over) {
+  const std::shared_ptr<ReceivedSnapshot> received(begun->release(), [this, present, free](ReceivedSnapshot* over) {
+    if (over->lacked_room()) note_lack_of_room(free);
     {
       const std::lock_guard lock(mutex_);
       arriving_ = nullptr;
@@ -50,6 +59,28 @@ base::Result<std::shared_ptr<ReceivedSnapshot>> SnapshotInstaller::begin(std::ui
   const std::lock_guard lock(mutex_);
   arriving_ = received.get();
   return received;
+}
+
+std::uint64_t SnapshotInstaller::free_space() const { return ports_.env.free_space(ports_.config.effective_data_dir()).value_or(0); }
+
+bool SnapshotInstaller::lacks_room() {
+  if (stuck_at_ != ports_.member.applied) return false;
+  const std::lock_guard lock(mutex_);
+  return underway_ || ports_.clock.now() < hopeless_until_ + kNextOfferWithin;
+}
+
+bool SnapshotInstaller::is_hopeless() {
+  if (!lacks_room()) return false;
+  const std::uint64_t free = free_space();
+  const std::lock_guard lock(mutex_);
+  return free <= too_little_ + kWavering && ports_.clock.now() < hopeless_until_;
+}
+
+void SnapshotInstaller::note_lack_of_room(std::uint64_t free) {
+  stuck_at_ = ports_.member.applied.load();
+  const std::lock_guard lock(mutex_);
+  too_little_ = free;
+  hopeless_until_ = ports_.clock.now() + kHopelessFor;
 }
 
 void SnapshotInstaller::end(std::shared_ptr<ReceivedSnapshot> received, raft::Message message, Done done) {

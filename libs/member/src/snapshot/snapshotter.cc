@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include <etcdpp/base/no_space.h>
 #include <etcdpp/state/small_buckets.h>
 #include <etcdpp/wal/snapshot_file.h>
 
@@ -22,7 +23,9 @@ void Snapshotter::snapshot_if_due(std::uint64_t applied, std::uint64_t term, con
   const Version version = Version::parse(membership.cluster_version()).value_or(highest_version_);
   highest_version_ = std::max(highest_version_, version);
   if (snapshot_in_progress_ || applied <= disk_snapshot_index_) return;
-  if (version == highest_version_ && applied - disk_snapshot_index_ <= config.snapshot_count) return;
+  if (!hurried_ && version == highest_version_ && applied - disk_snapshot_index_ <= config.snapshot_count) return;
+  if (ports_.clock.now() < not_before_) return;
+  hurried_ = false;
   const bool downgrades = std::exchange(highest_version_, version) > version && membership.downgrade().enabled;
   if (downgrades)
     ports_.logger.info("Cluster version downgrade detected, forcing snapshot", {{"cluster-version", version.text()}});
@@ -46,7 +49,8 @@ void Snapshotter::save(raft::Snapshot snapshot, bool downgrades) {
     if (!committed) return;  // the commit loop has already reported the error
     const base::Instant begin = ports_.clock.now();
     wal::SnapshotFileTimes times{ports_.clock};
-    const auto written = wal::write_snapshot_file(ports_.env, ports_.config.snap_dir(), snapshot, &times);
+    const auto written = write_file(snapshot, times);
+    if (!written && base::is_no_space(written.error())) return postpone(written.error());
     if (!written) {
       ports_.failure.report("snapshot file cannot be written", written.error());
       return;
@@ -67,18 +71,40 @@ void Snapshotter::save(raft::Snapshot snapshot, bool downgrades) {
   });
 }
 
+base::Result<> Snapshotter::write_file(const raft::Snapshot& snapshot, wal::SnapshotFileTimes& times) const {
+  const auto write = [&] { return wal::write_snapshot_file(ports_.env, ports_.config.snap_dir(), snapshot, &times); };
+  auto written = write();
+  if (written || !base::is_no_space(written.error()) || !ports_.borrow_room) return written;
+  ports_.borrow_room();
+  return write();
+}
+
+void Snapshotter::postpone(const base::Error& why) {
+  static constexpr base::Duration kPause = std::chrono::seconds(1);
+  ports_.logger.warn("the snapshot file has no room; the log keeps its segments until it has",
+                     {{"error", why.message()}});
+  ports_.post([this] {
+    not_before_ = ports_.clock.now() + kPause;
+    snapshot_in_progress_ = false;
+    hurried_ = true;
+  });
+}
+
 void Snapshotter::installed(std::uint64_t index) {
   disk_snapshot_index_ = index;
   snapshot_in_progress_ = false;
 }
 
-void Snapshotter::purge(std::size_t segments) const {
+std::size_t Snapshotter::purge(std::size_t segments) const {
+  const std::lock_guard lock(purging_);
   const config::Config& config = ports_.config;
   const auto warn = [this](const auto& purged, std::string_view what) {
     if (!purged) ports_.logger.warn("failed to purge files", {{"what", what}, {"error", purged.error().message()}});
   };
-  warn(wal::purge_segments(ports_.env, config.effective_wal_dir(), segments, ports_.logger), "wal");
+  const auto deleted = wal::purge_segments(ports_.env, config.effective_wal_dir(), segments, ports_.logger);
+  warn(deleted, "wal");
   warn(wal::purge_snapshots(ports_.env, config.snap_dir(), "snap", config.max_snapshots, ports_.logger), "snap");
+  return deleted.value_or(0);
 }
 
 }  // namespace etcdpp::server

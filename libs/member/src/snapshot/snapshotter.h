@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <mutex>
 #include <utility>
 
 #include <etcdpp/backend/backend.h>
@@ -13,6 +14,7 @@
 #include <etcdpp/state/member_state.h>
 #include <etcdpp/state/membership.h>
 #include <etcdpp/state/metrics/member_metrics.h>
+#include <etcdpp/wal/snapshot_file.h>
 #include <etcdpp/wal/wal.h>
 
 namespace etcdpp::server {
@@ -38,6 +40,8 @@ class Snapshotter {
     std::function<void(wal::SnapshotMarker marker, std::function<void()> released)> release;
     /// Runs a function in the apply loop.
     std::function<void(std::function<void()>)> post;
+    /// Frees a little space of the database's reserve. The commit loop calls it.
+    std::function<void()> borrow_room{};
   };
   /// `index` is that of the newest marker in the log. For `memory_entries`, see
   /// Member::Options::memory_snapshot_entries.
@@ -49,13 +53,18 @@ class Snapshotter {
 
   /// Call this after each step of apply, with the last applied entry.
   void snapshot_if_due(std::uint64_t applied, std::uint64_t term, const Membership& membership);
+  /// The next snapshot is due after any entry, because the disk needs the room of the older segments.
+  void hurry() { hurried_ = true; }
   /// A snapshot from another member has replaced the state.
   void installed(std::uint64_t index);
-  /// Deletes the segments and snapshot files that are no longer needed, except the newest `segments`.
-  void purge(std::size_t segments) const;
+  /// Deletes the segments and snapshot files that are no longer needed, except the newest `segments`. Returns the
+  /// number of deleted segments.
+  std::size_t purge(std::size_t segments) const;
 
  private:
   void save(raft::Snapshot snapshot, bool downgrades);
+  base::Result<> write_file(const raft::Snapshot& snapshot, wal::SnapshotFileTimes& times) const;
+  void postpone(const base::Error& why);
 
   Ports ports_;
   const std::uint64_t memory_entries_;
@@ -64,6 +73,10 @@ class Snapshotter {
   /// The highest version of the cluster since the newest snapshot. After a start, it may have been any.
   Version highest_version_ = own_version();
   bool snapshot_in_progress_ = false;
+  bool hurried_ = false;
+  /// After a snapshot file has had no room, the next one waits until then.
+  base::Instant not_before_{};
+  mutable std::mutex purging_;  // guards the old files, which two threads may want to delete
 };
 
 }  // namespace etcdpp::server

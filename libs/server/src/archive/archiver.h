@@ -40,6 +40,7 @@ class Archiver {
   void note_moment();
   /// See LogArchive.
   std::size_t segments_to_keep(std::size_t most) const { return archive_.segments_to_keep(most); }
+  std::size_t unarchived_segments() const { return archive_.unarchived_segments(); }
 
  private:
   /// An export, when it has begun. If the member stops, it may never do so.

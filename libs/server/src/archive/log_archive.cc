@@ -190,15 +190,19 @@ base::Result<> LogArchive::write_database(std::uint64_t least) {
   return {};
 }
 
+std::size_t LogArchive::unarchived_segments() const {
+  const auto ids = complete_segments(ports_.env, ports_.log_directory);
+  if (!ids) return 0;
+  const std::uint64_t next = next_sequence_;
+  return static_cast<std::size_t>(std::ranges::count_if(*ids, [next](const wal::SegmentId& id) { return id.sequence >= next; }));
+}
+
 std::size_t LogArchive::segments_to_keep(std::size_t most) const {
   if (most == 0) return 0;
-  const auto ids = complete_segments(ports_.env, ports_.log_directory);
   const auto free = ports_.env.free_space(ports_.log_directory);
-  if (!ids || !free || *free < kLeastFree) return most;
-  const std::uint64_t next = next_sequence_;
-  const auto waiting = static_cast<std::size_t>(std::ranges::count_if(*ids, [next](const wal::SegmentId& id) { return id.sequence >= next; }));
+  if (!free || *free < kLeastFree) return most;
   // The newest segment is not complete, and stays in any case.
-  return std::max(most, std::min(waiting + 1, most + kMostWaiting));
+  return std::max(most, std::min(unarchived_segments() + 1, most + kMostWaiting));
 }
 
 }  // namespace etcdpp::server

@@ -68,6 +68,8 @@ class LogArchive {
   /// The number of segments that a purge must leave, although `most` are enough for the log. Segments that are not copied yet stay,
   /// up to kMostWaiting more, and none if the disk of the log has less than kLeastFree left. 0 means all.
   std::size_t segments_to_keep(std::size_t most) const;
+  /// The number of complete segments that are not copied yet.
+  std::size_t unarchived_segments() const;
   static constexpr std::size_t kMostWaiting = 16;
   static constexpr std::uint64_t kLeastFree = 1u << 30;
 

@@ -4,6 +4,8 @@
 #include <thread>
 #include <utility>
 
+#include <etcdpp/backend/errc.h>
+
 #include "cluster_commands.h"
 #include "session/cluster_survey.h"
 #include "session/printed_command.h"
@@ -27,11 +29,39 @@ std::string alarms_text(const std::vector<pb::AlarmMember>& alarms, const Cluste
 /// The time after which a compaction counts as stuck, if a disk may be full.
 constexpr auto kCompactionLimit = std::chrono::seconds(60);
 constexpr auto kCompactionPause = std::chrono::seconds(2);
+/// The time that members get to free their old files, and to tell each other.
+constexpr auto kRoomLimit = std::chrono::seconds(10);
+constexpr auto kRoomPause = std::chrono::milliseconds(200);
 
 /// A defragmentation takes as long as it takes, unless the user has said something else.
 client::CallOptions patient(Session& session) { return session.flags.changed("command-timeout") ? session.short_call() : client::CallOptions{}; }
 
 bool is_over_quota(std::int64_t size, const pb::StatusResponse& status) { return status.dbsizequota() > 0 && size >= status.dbsizequota(); }
+
+bool is_lack_of_space(const base::Error& error) {
+  const std::string text = client::description(error);
+  return text.contains("the disk of this member is full") || text.contains(make_error_code(backend::Errc::kNoSpace).message());
+}
+
+/// Waits until the members have noticed the new room, and says which of them still lack it.
+Outcome<> await_room(Session& session, const ClusterReport& report) {
+  const auto until = std::chrono::steady_clock::now() + kRoomLimit;
+  for (;; std::this_thread::sleep_for(kRoomPause)) {
+    std::string lacking;
+    bool refused = false;
+    for (const MemberAnswer& answer : report.members) {
+      const auto client = session.client_of(answer.endpoint);
+      const auto status = client ? (*client)->status({}, session.short_call()) : client.error();
+      if (!status) return failed(status.error());
+      refused |= refuses_puts(*status);
+      if (lack_of_room(*status).value_or("").starts_with("the disk of")) lacking += (lacking.empty() ? "" : ", ") + answer.title();
+    }
+    if (refused && std::chrono::steady_clock::now() < until) continue;
+    if (refused) return fail(kError, "the cluster still refuses puts, because the disks of " + lacking + " are full; free space there, or delete keys and repeat the command");
+    if (!lacking.empty()) session.io.out << "The cluster accepts puts, but there is little or no free space on the disks of " << lacking << ".\n";
+    return {};
+  }
+}
 
 /// Defragments a member, unless it is a learner, which refuses that.
 Outcome<> shrink(Session& session, const ClusterReport& report, const MemberAnswer& answer) {
@@ -41,7 +71,13 @@ Outcome<> shrink(Session& session, const ClusterReport& report, const MemberAnsw
   if (!client) return failed(client.error());
   // The compaction has ended at the leader. Another member may still be at it, so this goes on while its database shrinks.
   for (std::int64_t in_use = std::numeric_limits<std::int64_t>::max();; std::this_thread::sleep_for(kCompactionPause)) {
-    if (const auto done = learner ? base::Result<pb::DefragmentResponse>() : (*client)->defragment({}, patient(session)); !done)
+    const auto done = learner ? base::Result<pb::DefragmentResponse>() : (*client)->defragment({}, patient(session));
+    // A member of etcdpp counts only its present keys against the quota, and fills the free pages of its file first.
+    if (!done && is_lack_of_space(done.error()) && answer.page.program != "etcd") {
+      session.io.out << "The disk of " << name << " has no room for a smaller copy of its database, so the file keeps its size.\n";
+      return {};
+    }
+    if (!done)
       return fail(kError, name + " could not be defragmented: " + client::description(done.error()) + "; the alarm stays, so repeat the command when " + name + " is well");
     const auto status = (*client)->status({}, session.short_call());
     if (!status) return failed(status.error());
@@ -108,7 +144,7 @@ Outcome<> run_make_room(Session& session) {
     if (const auto done = (*client)->alarm(request, session.short_call()); !done) return failed(done.error());
   }
   if (!full.empty()) out << "The alarm NOSPACE of " << alarms_text(full, *report) << " is cleared, and the cluster accepts writes again.\n";
-  return {};
+  return await_room(session, *report);
 }
 
 }  // namespace

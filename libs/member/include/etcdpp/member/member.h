@@ -22,6 +22,8 @@
 #include <etcdpp/member/ports/cluster.h>
 #include <etcdpp/member/ports/lessors.h>
 #include <etcdpp/member/ports/storage.h>
+#include <etcdpp/member/room/room_keeper.h>
+#include <etcdpp/member/room/room_watch.h>
 #include <etcdpp/member/snapshot/outgoing_snapshot.h>
 #include <etcdpp/member/snapshot/snapshot_installer.h>
 #include <etcdpp/member/tasks/commit_watch.h>
@@ -86,6 +88,10 @@ class Member final {
     bool threads = false;
     /// Hears of logins, and of all that ends them. It may be null, and must outlive the member.
     auth::Logins* logins = nullptr;
+    /// See backend::Reserve::least_bytes. Unless it is 0, the owner must step room_keeper().
+    std::uint64_t reserve_bytes = 0;
+    /// Called in the task loop when MemberState::room has changed.
+    std::function<void(RoomFacts)> on_room{};
   };
 
   /// Creates a new member, or opens the one in the data directory. Errors are single lines that say what to do.
@@ -106,6 +112,9 @@ class Member final {
   /// thread. Then wake the core. Threads: any.
   void renew_lease_for_peer(lease::LeaseId id, Done<std::int64_t> done);
   void time_to_live_for_peer(const etcdserverpb::LeaseTimeToLiveRequest& request, Done<etcdserverpb::LeaseTimeToLiveResponse> done);
+  /// Another member tells how much room it has. Threads: any.
+  void heard_of_room(raft::NodeId from, Room room);
+  Room room_of(raft::NodeId other) const { return room_watch_->room_of(other); }
   /// Takes the snapshots that the leader sends when this member is too far behind. Threads: see there.
   SnapshotInstaller& snapshot_installer() { return *snapshot_installer_; }
   /// Begins a snapshot for another member, for which raft has asked Peers with a MsgSnap. `begun` runs in the commit loop,
@@ -127,13 +136,14 @@ class Member final {
   ApplyLoop& apply_loop() { return *apply_loop_; }
   Committer& committer() { return committer_; }
   wal::Preallocator& preallocator() { return wal_loop_->log().preallocator(); }
+  RoomKeeper& room_keeper() { return *room_keeper_; }
   /// Deletes the segments and snapshot files that are no longer needed, except the newest `segments`. This is called every 30 s.
   void purge(std::size_t segments);
   void purge() { purge(options_.config.max_wals); }
 
   /// What services get. None of them knows the member itself.
   Basics basics() { return {options_.config, options_.clock, options_.logger, *metrics_, failure_}; }
-  Cluster cluster() { return Cluster({state_, *proposer_, *read_indexer_, *raft_loop_, *apply_loop_, tasks_, options_.wake_core, peers()}); }
+  Cluster cluster() { return Cluster({state_, *proposer_, *read_indexer_, *raft_loop_, *apply_loop_, tasks_, options_.wake_core, peers(), *room_watch_}); }
   Storage storage() { return Storage({views_, *event_log_, comparisons_, quota_, present_, *apply_loop_, *wal_loop_, options_.wake_core}); }
   Lessors lessors() { return Lessors({tasks_, *primary_lessor_, lessor_, peers(), options_.wake_core}); }
 
@@ -169,6 +179,9 @@ class Member final {
   void assemble_snapshotter();
   void assemble_primary_lessor();
   void assemble_tasks();
+  void assemble_room();
+  FileRoom room_of_files() const;
+  void look_at_room_soon();
   void led_first_entry(std::uint64_t term);
   /// What is due at a tick. `now` is the time of the tick.
   void run_due(base::Instant now);
@@ -207,6 +220,8 @@ class Member final {
   std::unique_ptr<SnapshotInstaller> snapshot_installer_;
   CommitReport commit_report_;
   std::unique_ptr<Snapshotter> snapshotter_;
+  std::unique_ptr<RoomKeeper> room_keeper_;
+  std::unique_ptr<RoomWatch> room_watch_;
 
   std::atomic<std::int64_t> last_turn_{0};  // in nanoseconds of the clock; the task loop writes it
 

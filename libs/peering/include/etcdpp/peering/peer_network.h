@@ -94,6 +94,7 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   std::optional<base::Instant> active_since(raft::NodeId id) const override;
   base::Duration round_trip(raft::NodeId id) const override;
   bool lacks_users(raft::NodeId id) const override;
+  void tell_room(Room room) override;
   void wake_at(base::Instant when) override;
 
  private:
@@ -109,6 +110,7 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
 
   void guard_origin();
   void send_snapshot(raft::Message message);
+  bool may_offer_snapshot(raft::NodeId to);
   void ask_all(const std::vector<raft::NodeId>& ids, const net::OutgoingRequest& request, base::Duration patience, std::move_only_function<void(PeerAnswers)> then);
 
   const config::Config& config_;
@@ -135,6 +137,8 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   mutable std::mutex mutex_;
   /// The peer URLs of the other members.
   std::map<raft::NodeId, std::vector<std::string>> urls_ ETCDPP_GUARDED_BY(mutex_);
+  /// When a member without room may be offered a snapshot again.
+  std::map<raft::NodeId, base::Instant> next_offers_ ETCDPP_GUARDED_BY(mutex_);
 };
 
 }  // namespace etcdpp::server

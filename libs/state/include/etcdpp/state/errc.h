@@ -62,6 +62,8 @@ enum class Errc {
   kSnapshotUnderway,
   kNoStack,
   kAnswerTooLarge,
+  kDiskFull,
+  kDisksFull,
 };
 
 std::error_code make_error_code(Errc);

@@ -5,6 +5,7 @@
 
 #include <etcdpp/base/clock.h>
 #include <etcdpp/raft/types.h>
+#include <etcdpp/state/room.h>
 
 namespace etcdpp::server {
 
@@ -44,6 +45,9 @@ struct MemberState {
 
   /// The data of this member differ from those of a majority (StateComparison), so it must not serve clients any more.
   std::atomic<bool> diverged{false};
+
+  /// Whether disks are full, and what follows from it. RoomWatch writes it.
+  std::atomic<RoomFacts> room{};
 
   bool is_leader() const { return leader.load(std::memory_order_relaxed) == member_id; }
   bool has_leader() const { return leader.load(std::memory_order_relaxed) != raft::kNone; }

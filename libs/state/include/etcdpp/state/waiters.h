@@ -39,6 +39,8 @@ struct Waiter {
   base::Instant deadline{};
   /// When the proposal was last given to raft. While it waits in UnsentProposals, this is the end of time.
   base::Instant proposed_at{};
+  /// The size of the proposal.
+  std::size_t bytes = 0;
 };
 
 /// Knows who must be answered when the entry with a request id has been applied (hop 13 of a Put).
@@ -59,11 +61,14 @@ class Waiters {
   /// Returns the deadline of the waiter, or nothing if nobody waits.
   std::optional<base::Instant> set_proposed_at(std::uint64_t id, base::Instant time);
   std::size_t size() const;
+  /// The sum of their Waiter::bytes.
+  std::size_t bytes() const;
 
  private:
   struct Shard {
     mutable std::mutex mutex;
     std::unordered_map<std::uint64_t, Waiter> by_id ETCDPP_GUARDED_BY(mutex);
+    std::size_t bytes ETCDPP_GUARDED_BY(mutex) = 0;
   };
   std::vector<Waiter> take_until(base::Instant Waiter::*field, base::Instant time);
   Shard& shard(std::uint64_t id) { return shards_[id % shards_.size()]; }

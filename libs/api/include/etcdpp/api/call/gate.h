@@ -10,6 +10,7 @@
 #include <etcdpp/api/call/byte_budget.h>
 #include <etcdpp/api/call/call_witness.h>
 #include <etcdpp/api/call/caller.h>
+#include <etcdpp/api/call/detour.h>
 #include <etcdpp/api/call/keyring.h>
 #include <etcdpp/api/call/methods.h>
 #include <etcdpp/auth/checks.h>
@@ -143,6 +144,7 @@ class Gate {
   Keyring& keyring_;
   CallWitness* witness_ = nullptr;
   std::deque<Route> routes_;
+  Detour detour_;
   /// Waiting calls may outlive the Gate.
   const std::shared_ptr<ByteBudget> waiting_bytes_ = std::make_shared<ByteBudget>(32u << 20);
 };

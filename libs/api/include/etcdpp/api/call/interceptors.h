@@ -6,7 +6,7 @@
 
 namespace etcdpp::server {
 
-/// Adds the checks that run before the service of a call: what a learner or a diverged member serves, `client-api-version`, which
+/// Adds the checks that run before the service of a call: what a learner, a diverged member or one without room serves, `client-api-version`, which
 /// `versions` counts, and `hasleader`.
 void add_interceptors(net::GrpcServer& server, const MemberState& member, ClientVersions& versions);
 

@@ -54,9 +54,12 @@ class Service {
   using Applied = std::move_only_function<void(net::GrpcCall& call, base::Result<ResponseMessage> applied)>;
   void propose_then(net::CallRef call, const Caller& caller, RequestField field, std::string_view request, Applied then);
 
-  /// Whether the database has room for `cost` more bytes. If not, the NOSPACE alarm goes up, and the call, which is taken,
-  /// is refused once it stands.
+  /// Whether there is room for `cost` more bytes. If not, the call is taken and refused. If the quota is the cause, the NOSPACE
+  /// alarm goes up first.
   bool has_space(net::CallRef& call, const Storage& storage, std::uint64_t cost);
+
+  /// Whether a majority of the members has room on its disks for a put.
+  bool disks_take_puts(const Storage& storage) const;
 
   /// Runs `read` in the call's thread once a linearizable read may begin, or refuses.
   void when_linearizable(net::CallRef call, std::move_only_function<void(net::GrpcCall&)> read);

@@ -35,6 +35,10 @@ class KvService : public Service {
   /// Whether the answer of a write can be sent at all. If not, the call has been refused, and nothing was written.
   template <typename Request>
   bool answer_fits(net::GrpcCall& call, const Request& request);
+  /// While no majority has room: whether the reserve can take the tombstones. If not, the call has been refused, because the
+  /// database could not even be compacted afterwards.
+  template <typename Request>
+  bool deletions_fit(net::GrpcCall& call, const Request& request);
   /// Like propose(), for requests whose answer may be long. Rows that apply has not read are then read here.
   template <typename Response>
   void propose_and_read(net::CallRef call, const Caller& caller, RequestField field, std::string_view message, MemoryBudget::Share memory = {});

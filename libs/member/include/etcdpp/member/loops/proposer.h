@@ -17,7 +17,7 @@ struct MemberState;
 /// Gives a request its id, registers who waits for the answer, and puts it into the inbox of raft (hop 4 of a Put).
 ///
 /// Threads: any. Errors: kTooManyRequests, by etcd's rule about the gap between the committed and the applied index,
-/// and kRequestTooLarge. The I/O threads stop reading long before the inbox is full (see Threads). Requests that they
+/// kRequestTooLarge, and kDiskFull or kDisksFull while nothing could be applied. The I/O threads stop reading long before the inbox is full (see Threads). Requests that they
 /// had already read, and that do not fit, get kInboxFull. When the member stops, requests get kStopped. The caller gets
 /// these errors during the call, and nothing was proposed.
 class Proposer {
@@ -44,6 +44,8 @@ class Proposer {
 
   /// The number of proposals whose outcome is not known yet.
   std::size_t pending() const { return waiters_.size(); }
+  /// Their size.
+  std::size_t pending_bytes() const { return waiters_.bytes(); }
   /// A new id for a lease, or for anything else that needs a unique id.
   std::uint64_t next_id() { return ids_.next(); }
   /// The time limit of a request.

@@ -44,6 +44,8 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
     std::function<void()> on_not_leading;
     /// Called when the process of the leader that this member has lost last has ended.
     std::function<void()> on_lost_leader_ended;
+    /// What another member has told about its room.
+    std::function<Room(raft::NodeId)> room_of;
   };
 
   RaftLoop(raft::RawNode raw, std::unique_ptr<raft::MemoryStorage> storage, std::size_t inbox_bytes, Ports ports);
@@ -74,7 +76,7 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
   void process_ended(raft::NodeId id);
   /// No byte of this MsgProp has left this member. Its entries go to the next leader, or to the same one later. Threads: any.
   void proposal_not_sent(raft::Message message);
-  /// Hands the leadership over to this voter, or, with kNone, to the connected one whose log is the longest. `done` runs in the thread
+  /// Hands the leadership over to this voter, or, with kNone, to the connected one that has caught up, has the most room and the longest log. `done` runs in the thread
   /// of the loop when the other leads. The errors are kNotLeader, kBadTransferee, and kTimeoutLeaderTransfer after the deadline. Threads: any.
   void move_leader(raft::NodeId to, base::Instant deadline, Done<void> done);
 
@@ -101,7 +103,7 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
   void handle_ready(raft::Ready ready) override;
   void proposal_refused(const raft::Proposal& proposal, const base::Error& why) override;
   void message_refused(raft::NodeId from, raft::MessageType type, const base::Error& why) override;
-  bool admits(const raft::Message& message) override { return succession_.admits(message); }
+  bool admits(const raft::Message& message) override;
   void append_durable(std::vector<raft::Message> responses) override;
   void conf_change_applied(raft::ConfChange change, std::uint64_t entry_index) override;
   void apply_done(std::vector<raft::Message> responses) override;

@@ -11,6 +11,7 @@
 #include <etcdpp/base/mailbox.h>
 #include <etcdpp/base/result.h>
 #include <etcdpp/raft/types.h>
+#include <etcdpp/state/room.h>
 #include <etcdpp/wal/wal.h>
 
 namespace etcdpp::server {
@@ -40,7 +41,8 @@ class SnapshotStorage {
 /// Threads: append() and release() from the raft loop; step() from one thread at a time (see docs/THREADS.md). Limit:
 /// raft hands out nothing more once its own limits are reached (uncommitted bytes, inbox), so these also limit the
 /// mailbox. Errors: step() returns a failed write or sync. The owner must then stop the member, and not call step()
-/// again.
+/// again. With wal::Options::outlasts_full_disk, a full disk is no error: messages wait, and the owner must see to it that
+/// raft takes no further entries while room() is kNone.
 class WalLoop {
  public:
   WalLoop(std::unique_ptr<wal::Wal> log, StorageAcknowledgements& acknowledgements, SnapshotStorage& snapshots, const base::Clock& clock);
@@ -67,6 +69,16 @@ class WalLoop {
   /// Whether a snapshot from another member waits to be installed. That takes longer than an append.
   bool snapshot_waits() const { return snapshot_waits_.load(std::memory_order_acquire); }
 
+  /// kNone while messages wait for room on the disk, and kReserve in the last quarter of a segment that has no successor.
+  /// Threads: any.
+  Room room() const;
+  /// Ends idle() if messages wait for room. Call it now and then. Threads: any.
+  void try_again() {
+    if (lacks_room_.load(std::memory_order_relaxed)) awaited_ = true;
+  }
+  /// The number of segments that the log has not released. Threads: any.
+  std::size_t locked_segments() const { return locked_segments_.load(std::memory_order_relaxed); }
+
   /// The recent duration of an fdatasync, smoothed. It decides which thread runs this loop.
   base::Duration recent_sync() const { return base::Duration(recent_sync_.load(std::memory_order_relaxed)); }
   /// The same while there is something to sync. Zero if there was nothing for kRest, because then nobody waits for the log.
@@ -83,7 +95,10 @@ class WalLoop {
 
   /// Whether this message must not wait for the next one.
   bool is_awaited(const raft::Message& message);
-  base::Result<> install(raft::Message& message);
+  /// These return false if the disk has no room for the message.
+  base::Result<bool> write(raft::Message& message);
+  base::Result<bool> install(raft::Message& message);
+  base::Result<> write_marker(Release& release);
   base::Result<> sync_and_acknowledge();
   /// Returns whether it has written a seal.
   base::Result<bool> seal_if_due();
@@ -99,6 +114,8 @@ class WalLoop {
   std::atomic<bool> snapshot_waits_{false};
   std::atomic<bool> awaited_{false};
   std::atomic<bool> segment_full_{false};
+  std::atomic<bool> lacks_room_{false};
+  std::atomic<std::size_t> locked_segments_{log_->locked_segments()};
 
   // Only append() uses these.
   std::pair<raft::Term, raft::NodeId> term_and_vote_{};
@@ -107,6 +124,9 @@ class WalLoop {
 
   // Only step() uses this.
   std::vector<Work> taken_;
+  std::vector<Work> without_room_;
+  /// A marker has overtaken messages that had no room. Their hard states must commit it too.
+  raft::Index least_commit_ = 0;
   std::vector<std::vector<raft::Message>> waiting_;
   raft::Index installed_index_ = 0;
 };

@@ -3,6 +3,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 
 #include <etcdpp/base/executor.h>
 #include <etcdpp/member/loops/proposer.h>
@@ -16,6 +17,7 @@ namespace etcdpp::server {
 class ApplyLoop;
 class Peers;
 class RaftLoop;
+class RoomWatch;
 class TaskLoop;
 
 /// The cluster, as the services of one member see it: whom it consists of, who leads, and how to get its consent to a
@@ -33,6 +35,7 @@ class Cluster {
     TaskLoop& tasks;
     const std::function<void()>& wake_core;
     const Peers& peers;
+    const RoomWatch& room;
   };
   explicit Cluster(const Parts& parts) : parts_(parts) {}
 
@@ -42,6 +45,10 @@ class Cluster {
   std::shared_ptr<const ClusterFacts> facts() const;
   /// The id of a member that is known to stop at a change of users or roles, because it is an older etcdpp.
   std::optional<std::uint64_t> peer_without_users() const;
+  /// What is wrong with the room on the disks, and what to do. It is empty if all is well.
+  std::string lack_of_room() const;
+  /// About how many bytes are proposed and not applied yet, if the other members have clients like this one.
+  std::uint64_t coming_bytes() const;
   /// What raft knows, for the operator. `reply` runs in the thread of the raft loop.
   void raft_status(std::function<void(raft::Status)> reply) const;
 

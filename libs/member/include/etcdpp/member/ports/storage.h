@@ -44,12 +44,14 @@ class Storage {
   ComparisonMemo& comparisons() const { return parts_.comparisons; }
 
   backend::Sizes sizes() const;
+  backend::RoomLeft room_left() const;
   /// The limit for Sizes::quota.
   const Quota& quota() const { return parts_.quota; }
   /// The database, up to its last commit. Keep the pointer as long as you use it.
   std::shared_ptr<const backend::Database> database() const;
   /// Commits what has been applied by now. `then` gets the database, and runs in the commit loop before its next
-  /// transaction, so a read transaction that begins there sees exactly this commit.
+  /// transaction, so a read transaction that begins there sees exactly this commit. While commits have no room, it gets
+  /// kDiskFull at once.
   void commit(std::function<void(base::Result<std::shared_ptr<const backend::Database>>)> then) const;
   /// See backend::Backend::defragment().
   void defragment(backend::DefragmentDone done) const;

@@ -34,8 +34,8 @@ namespace etcdpp::server {
 /// Threads: everything up to finish() in one thread, and so the destructor if finish() was not called, because LMDB binds a
 /// transaction to its thread. Afterwards one at a time. cancel() in any.
 /// Durability: before keep(), the destructor removes all files. After a crash, the next start does (SnapshotRecovery).
-/// Limits: it stops with kNoSpace of the backend before the disk has less than kReserve bytes left, since the log must go
-/// on. Memory: as for a start.
+/// Limits: it stops with kNoSpace of the backend when the disk is full. The log and the present database go on in
+/// the blocks that they have. Memory: as for a start.
 /// Errors: kBadSnapshot if the body is damaged, ends early, or does not belong to the cluster or the metadata. Nothing of
 /// the member's state has changed then. After an error, only the destructor may be called.
 class ReceivedSnapshot {
@@ -66,14 +66,20 @@ class ReceivedSnapshot {
   /// How long finish() took to make the database durable.
   base::Duration last_sync() const { return last_sync_; }
 
-  /// Room for two segments of the log, and for what the present database may still write.
-  static constexpr std::uint64_t kReserve = 256u << 20;
+  /// Whether a step has failed because the disk is full.
+  bool lacked_room() const { return lacked_room_; }
+
+  /// The free space that must be left, for the snapshot file.
+  static constexpr std::uint64_t kReserve = 1u << 20;
 
  private:
   ReceivedSnapshot(const AppliedStateOptions& options, const backend::Backend& present, const raft::SnapshotMetadata& metadata);
   base::Error refused(const std::string& why) const;
   /// The errors of a body that is not good are kBadSnapshot, and not a fault of this member's disk.
   base::Result<> explained(base::Result<> result) const;
+  base::Result<> noted(base::Result<> result);
+  base::Result<> take(base::BytesView bytes);
+  base::Result<> complete();
   base::Result<> may_continue() const;
   base::Result<> check(const exchange::EtcdFacts& facts) const;
   base::Result<> begin_database();
@@ -88,6 +94,7 @@ class ReceivedSnapshot {
   std::unique_ptr<backend::FreshDatabase> fresh_;
   bool database_exists_ = false;  // or a part of it
   bool kept_ = false;
+  bool lacked_room_ = false;
 
   // For a bbolt file:
   const std::string body_path_;

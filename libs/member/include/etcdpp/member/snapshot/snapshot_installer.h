@@ -12,6 +12,7 @@
 #include <etcdpp/member/snapshot/received_snapshot.h>
 #include <etcdpp/raft/types.h>
 #include <etcdpp/state/applied_state.h>
+#include <etcdpp/state/member_state.h>
 #include <etcdpp/state/metrics/member_metrics.h>
 #include <etcdpp/state/present_state.h>
 
@@ -36,7 +37,8 @@ namespace etcdpp::server {
 ///
 /// Threads: begin(), write() and end() in one thread, which may be slow; the log loop calls the functions of
 /// SnapshotStorage. Limit: one snapshot at a time. Errors: kBadSnapshot, kSnapshotUnderway, and those of the disk. An
-/// error before step 3 leaves nothing behind. One in step 3 stops the member.
+/// error before step 3 leaves nothing behind. One in step 3 stops the member, unless the .snap file only has to wait
+/// for room.
 class SnapshotInstaller final : public SnapshotStorage {
  public:
   using Done = std::move_only_function<void(base::Result<>)>;
@@ -48,6 +50,7 @@ class SnapshotInstaller final : public SnapshotStorage {
     const base::Clock& clock;
     base::Logger& logger;
     MemberMetrics& metrics;
+    const MemberState& member;
     PresentState& present;
     Committer& committer;
     /// How a state of this member is opened.
@@ -67,6 +70,10 @@ class SnapshotInstaller final : public SnapshotStorage {
   void end(std::shared_ptr<ReceivedSnapshot> received, raft::Message message, Done done);
   /// Ends a snapshot that is arriving, because the member stops.
   void cancel();
+  /// Whether the last snapshot had no room, and nothing has been applied since. Further ones are refused with kNoSpace of the
+  /// backend until the disk has more free space than it had then, or for a while, since the leader's database may shrink.
+  /// If no further one comes, it is forgotten: a new leader must first learn what this member lacks. Threads: any.
+  bool lacks_room();
 
   base::Result<> before_marker(const raft::SnapshotMetadata& metadata) override;
   base::Result<> after_marker() override;
@@ -80,6 +87,9 @@ class SnapshotInstaller final : public SnapshotStorage {
   base::Result<> prepare(const std::shared_ptr<ReceivedSnapshot>& received);
   void offer(raft::Message message, int tries, Done done);
   void dismiss();
+  std::uint64_t free_space() const;
+  bool is_hopeless();
+  void note_lack_of_room(std::uint64_t free);
 
   const Ports ports_;
   std::mutex mutex_;
@@ -87,6 +97,9 @@ class SnapshotInstaller final : public SnapshotStorage {
   ReceivedSnapshot* arriving_ ETCDPP_GUARDED_BY(mutex_) = nullptr;
   std::atomic<bool> underway_{false};  // until the files of the last snapshot are gone
   std::atomic<raft::Index> accepted_index_{0};  // of the last snapshot that raft has accepted
+  std::atomic<raft::Index> stuck_at_{raft::kNoLimit};  // the applied index when a snapshot had no room
+  std::uint64_t too_little_ ETCDPP_GUARDED_BY(mutex_) = 0;
+  base::Instant hopeless_until_ ETCDPP_GUARDED_BY(mutex_){};
   Offer offer_ ETCDPP_GUARDED_BY(mutex_);
 };
 

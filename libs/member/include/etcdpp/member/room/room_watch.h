@@ -1,0 +1,94 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include <etcdpp/backend/reserve.h>
+#include <etcdpp/base/clock.h>
+#include <etcdpp/base/guarded.h>
+#include <etcdpp/base/logger.h>
+#include <etcdpp/config/config.h>
+#include <etcdpp/raft/types.h>
+#include <etcdpp/state/member_state.h>
+
+namespace etcdpp::server {
+
+/// What the files of a member say about their room.
+struct FileRoom {
+  Room log = Room::kEnough;
+  backend::RoomLeft database{};
+  bool data_disk_full = false;
+  /// Apply takes no more entries before the next commit.
+  bool apply_waits = false;
+  /// This member needs the leader's database, which did not fit.
+  bool snapshot_does_not_fit = false;
+};
+
+/// Decides how a member behaves when disks are full: from its files and from what the others have told, it makes the
+/// RoomFacts of MemberState. It makes no system call.
+///
+/// A member that lacks room tells the others at once, and again each second. Members that say nothing have room, like
+/// those of etcd. So no message is sent while all is well, and nothing has to be cleared when there is room again.
+///
+/// Threads: look() in the task loop, everything else in any.
+class RoomWatch {
+ public:
+  struct Voters {
+    std::size_t count = 0;
+    /// The voters with which messages pass. This member is among them if it votes.
+    std::vector<raft::NodeId> reached{};
+  };
+  struct Ports {
+    const config::Config& config;
+    base::Logger& logger;
+    MemberState& member;
+    std::function<FileRoom()> files;
+    std::function<Voters()> voters;
+    std::function<void(Room)> tell_others;
+    /// Gives the leadership to a member with more room.
+    std::function<void()> hand_over;
+    std::function<void(RoomFacts)> on_change;
+  };
+  /// What another member has told counts for this long.
+  static constexpr base::Duration kRemembered = std::chrono::seconds(5);
+  /// A better Room counts when it has lasted this long, so that a member near a limit does not waver.
+  static constexpr base::Duration kSettling = std::chrono::milliseconds(500);
+
+  explicit RoomWatch(Ports ports) : ports_(std::move(ports)) {}
+
+  /// Call this at each tick, after heard(), and after each step of apply while a file cannot grow.
+  void look(base::Instant now);
+  /// `from` must be a member, which bounds the memory.
+  void heard(raft::NodeId from, Room room, base::Instant now);
+
+  Room room_of(raft::NodeId id) const;
+  /// Says what is full, what follows, and what to do. It is empty if all is well.
+  std::string explanation() const;
+
+ private:
+  struct Told {
+    Room room = Room::kEnough;
+    base::Instant until{};
+  };
+
+  Room settled(Room found, base::Instant now);
+  RoomFacts judge(Room own) const;
+  void announce(RoomFacts facts, const FileRoom& files);
+
+  const Ports ports_;
+
+  // Only look() uses these.
+  base::Instant last_as_bad_{};
+  base::Instant tell_at_{};
+  base::Instant hand_over_at_{};
+
+  mutable std::mutex mutex_;
+  std::map<raft::NodeId, Told> others_ ETCDPP_GUARDED_BY(mutex_);
+  std::string explanation_ ETCDPP_GUARDED_BY(mutex_);
+};
+
+}  // namespace etcdpp::server
