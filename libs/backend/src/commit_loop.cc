@@ -198,6 +198,8 @@ void CommitLoop::give_back_retired() {
   const base::Instant now = clock_.now();
   if (look_at_retired_ && now < *look_at_retired_) return;
   look_at_retired_.reset();
+  // The reserve takes each freed piece at once, before another program can.
+  if (reserve_at_ && !backend_.retired_.empty()) reserve_at_ = now;
   switch (backend_.give_back_retired()) {
     case Backend::Retired::kNone: return;
     case Backend::Retired::kRead: look_at_retired_ = now + kRetiredPause; return;

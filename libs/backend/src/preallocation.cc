@@ -31,14 +31,18 @@ base::Result<> Preallocation::reserve_towards(std::uint64_t bytes) {
   const auto is_full = [](const base::Result<>& result) { return !result && result.error().code == Errc::kNoSpace; };
   auto reserved = reserve(bytes);
   if (!is_full(reserved)) return reserved;
-  // The file may have blocks from an earlier process, or from an allocation that has failed halfway.
-  ETCDPP_ASSIGN(const std::uint64_t size, file_->size());
-  reserved = allocate(size);
-  for (std::uint64_t piece = std::bit_floor(bytes - std::min(bytes, size)); piece >= kSmallestPiece; piece /= 2) {
+  ETCDPP_TRY(adopt_file());
+  for (std::uint64_t piece = std::bit_floor(bytes - std::min(bytes, reserved_)); piece >= kSmallestPiece; piece /= 2) {
+    reserved = allocate(std::min(bytes, reserved_ + piece));
     if (!reserved && !is_full(reserved)) return reserved;
-    reserved = allocate(std::min(bytes, std::max(reserved_, size) + piece));
   }
-  return is_full(reserved) ? base::Result<>() : reserved;
+  return {};
+}
+
+base::Result<> Preallocation::adopt_file() {
+  ETCDPP_ASSIGN(const std::uint64_t size, file_->size());
+  auto allocated = allocate(size);
+  return !allocated && allocated.error().code == Errc::kNoSpace ? base::Result<>() : allocated;
 }
 
 base::Result<> Preallocation::release(std::uint64_t bytes) {

@@ -19,6 +19,8 @@ class Preallocation {
   base::Result<> reserve(std::uint64_t bytes);
   /// Reserves as much of these bytes as the disk gives. A full disk is no error.
   base::Result<> reserve_towards(std::uint64_t bytes);
+  /// Counts what the file has as reserved: blocks from an earlier process, or from an allocation that has failed halfway.
+  base::Result<> adopt_file();
   /// Returns the last `bytes` of what is reserved to the file system. LMDB must not have used them.
   base::Result<> release(std::uint64_t bytes);
   /// How much is reserved behind the first `bytes`.

@@ -55,6 +55,8 @@ base::Result<> CommitLoop::keep_reserve(bool committed) {
     if (grows_ && retry_at_) retry_at_ = now;
     reserve_at_ = now + (backend_.retired_.empty() ? kPauseWithoutSpace : kPauseForOthers);
   } else if (waits) {
+    ETCDPP_TRY(blocks.adopt_file());
+    grows_ = false;
     reserve_at_ = now + kPauseForOthers;
   }
   if (blocks.covers(wanted)) {
@@ -85,7 +87,8 @@ base::Result<bool> CommitLoop::lend_reserve_to_copy() {
   if (reserve_.least_bytes == 0) return false;
   ETCDPP_ASSIGN(const std::uint64_t free_pages, backend_.database()->environment().free_bytes());
   if (free_pages < room_for_buffers()) return false;
-  ETCDPP_TRY(lend_room(free_pages));
+  // What the copy does not need could be lost to another program.
+  ETCDPP_TRY(lend_room(std::min(free_pages, room_for_commit(backend_.sizes().live))));
   grows_ = false;
   return true;
 }

@@ -72,7 +72,7 @@ TEST_CASE("reserve: when it is reached, all of it can still be written, and it f
 TEST_CASE("reserve: it waits for another file, and takes back what it has lent") {
   LimitedDatabase database(100 * kMiB);
   database.must_wait = true;
-  CHECK(database.write(0).grows);
+  CHECK_FALSE(database.write(0).grows);
   CHECK(database.file_size() < kMiB);
   database.must_wait = false;
   database.write(1);

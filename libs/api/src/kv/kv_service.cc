@@ -168,11 +168,15 @@ bool KvService::answer_fits(net::GrpcCall& call, const Request& request) {
 template <typename Request>
 bool KvService::deletions_fit(net::GrpcCall& call, const Request& request) {
   const backend::RoomLeft left = shared_.storage.room_left();
+  // The proposal then fails with its own cause.
+  if (cluster_.state().room.load().stands_still) return true;
   // This member lacks room for its log. Otherwise, a member whose database grows takes the others' reserves to be whole.
   if (left.grows && cluster_.state().room.load().own >= Room::kReserve) return true;
   const std::int64_t room = left.reserve + (left.grows ? 0 : left.above_reserve);
   const mvcc::ViewRef view = shared_.storage.views().current();
-  if (tombstone_bytes(view->index, view->revision, request) <= room) return true;
+  // So few fit into the pages that every commit keeps spare.
+  static constexpr std::int64_t kFewTombstones = 4 << 10;
+  if (tombstone_bytes(view->index, view->revision, request) <= std::max(room, kFewTombstones)) return true;
   call.finish(net::StatusCode::kResourceExhausted,
               "etcdpp: the disks are full, and the reserve is too small to delete so many keys at once; delete a part of them, run `etcdppctl make-room`, and go on");
   return false;

@@ -25,12 +25,13 @@ base::Duration RoomKeeper::step(std::size_t unarchived) {
   next_segment.step();
   const bool in_need = next_segment.lacks_space() || !ports_.database_grows();
   if (in_need) {
-    log_goes_first_ = next_segment.lacks_space();
+    if (next_segment.lacks_space() && ports_.config.max_wals != 0) log_goes_first_ = true;
     const bool freed = give_up_segments(unarchived);
     // An attempt that fails takes all the free space for a moment, so it is made only if there is hope.
     if (freed || free_space(log_directory) >= next_segment.segment_size()) next_segment.try_again();
   }
-  log_goes_first_ = false;
+  // A segment that ended early has freed a little, which its successor needs besides the room of the old one.
+  log_goes_first_ = next_segment.lacks_space() && ports_.config.max_wals != 0 && ports_.log.locked_segments() > 1;
   note_free_space(log_disk_full_, free_space(log_directory));
   note_free_space(data_disk_full_, free_space(ports_.config.effective_data_dir()));
   return in_need ? kLookInNeed : kLookAtDisks;

@@ -73,14 +73,16 @@ Outcome<> shrink(Session& session, const ClusterReport& report, const MemberAnsw
   for (std::int64_t in_use = std::numeric_limits<std::int64_t>::max();; std::this_thread::sleep_for(kCompactionPause)) {
     const auto done = learner ? base::Result<pb::DefragmentResponse>() : (*client)->defragment({}, patient(session));
     // A member of etcdpp counts only its present keys against the quota, and fills the free pages of its file first.
-    if (!done && is_lack_of_space(done.error()) && answer.page.program != "etcd") {
-      session.io.out << "The disk of " << name << " has no room for a smaller copy of its database, so the file keeps its size.\n";
-      return {};
-    }
-    if (!done)
+    const bool no_room = !done && is_lack_of_space(done.error()) && answer.page.program != "etcd";
+    if (!done && !no_room)
       return fail(kError, name + " could not be defragmented: " + client::description(done.error()) + "; the alarm stays, so repeat the command when " + name + " is well");
     const auto status = (*client)->status({}, session.short_call());
     if (!status) return failed(status.error());
+    if (no_room) {
+      if (status->dbsizeinuse() < std::exchange(in_use, status->dbsizeinuse())) continue;
+      session.io.out << "The disk of " << name << " has no room for a smaller copy of its database, so the file keeps its size.\n";
+      return {};
+    }
     const bool over = is_over_quota(learner ? size_of_learner(answer, *status) : status->dbsize(), *status);
     if (over && status->dbsizeinuse() < std::exchange(in_use, status->dbsizeinuse())) continue;
     if (learner) session.io.out << name << " is a learner, and cannot be defragmented. Its database has " << size_text(status->dbsizeinuse()) << " in use.\n";
