@@ -280,7 +280,8 @@ def no_majority(who, layout):
         check(f"{what}: a deletion", cluster.run("del", "doomed") == (0, "1\n"))
         cluster.succeeds(f"{what}: a backup", "snapshot", "save", f"{cluster.folder}/saved.db", at=[leader])
         check(f"{what}: status", "make-room" in cluster.run("status")[1])
-        check(f"{what}: no put has failed in apply", not any("failed to apply" in m.log() for m in cluster.all.values()))
+        logs = "".join(member.log() for member in cluster.all.values())
+        check(f"{what}: no put has failed in apply", "failed to apply" not in logs)
 
         for kill in (True, False):
             cluster.all[full[-1]].end(kill=kill)

@@ -32,7 +32,7 @@ class Preallocator {
 
   /// Measures how fast this disk syncs blocks that are only allocated, and blocks that contain written zeros. Some file
   /// systems convert allocated blocks in their journal, which makes each sync slower. All further files are made in the
-  /// faster way. Call it once before the first step(). It takes a few syncs, at most about a fifth of a second. Returns
+  /// faster way, and so is one that waits already. Call it once. It measures for about a fifth of a second at most. Returns
   /// true if zeros are written.
   bool probe(const base::Clock& clock);
 
