@@ -1,6 +1,7 @@
 # The libraries are in the order of their dependencies: each one uses only earlier ones (docs/ARCHITECTURE.md).
 add_subdirectory(base)
 add_subdirectory(config)
+add_subdirectory(keys)
 add_subdirectory(credentials)
 add_subdirectory(raft)
 add_subdirectory(proto)

@@ -126,6 +126,13 @@ groups:
         annotations:
           summary: "A certificate in {{ $labels.file }} of {{ $labels.instance }} expires within a week, or has expired."
           description: "Replace the file. The member reads it without a restart."
+      - alert: EtcdppTlsFileUnusable
+        expr: etcdpp_tls_file_unusable{job=~".*etcd.*"} == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use {{ $labels.file }}, or the key for it."
+          description: "Its log says why. Until the file is repaired, no renewal or revocation in it counts, and a restart may fail."
       - alert: EtcdppAuditLinesDropped
         expr: increase(etcdpp_audit_dropped_lines_total{job=~".*etcd.*"}[1h]) > 0
         labels: {severity: warning}

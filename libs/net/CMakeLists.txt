@@ -74,8 +74,14 @@ etcdpp_add_library(net
     src/listener/listen_url.cc
     src/listener/listener.cc
     src/listener/relay_session.cc
+    src/certificates/extensions.cc
+    src/certificates/fields.cc
+    src/certificates/file_reading.cc
+    src/certificates/name_constraints.cc
+    src/certificates/name_syntax.cc
+    src/certificates/policies.cc
   DEPS etcdpp::base
-  PRIVATE_DEPS PkgConfig::nghttp2 OpenSSL::SSL OpenSSL::Crypto ZLIB::ZLIB resolv)
+  PRIVATE_DEPS etcdpp::keys PkgConfig::nghttp2 OpenSSL::SSL OpenSSL::Crypto ZLIB::ZLIB resolv)
 if(ETCDPP_HAVE_NGHTTP2_RESET_RATE)
   target_compile_definitions(etcdpp_net PRIVATE ETCDPP_NGHTTP2_RESET_RATE=1)
 endif()
@@ -101,8 +107,10 @@ etcdpp_add_test(net_test
   DEPS etcdpp::net PkgConfig::nghttp2)
 
 etcdpp_add_test(net_tls_test
-  SOURCES src/test_client.cc src/tls/tls_stream_test.cc src/tls/tls_test.cc src/certificates/verifier_test.cc
-  DEPS etcdpp::net etcdpp_test_support OpenSSL::SSL OpenSSL::Crypto PkgConfig::nghttp2)
+  SOURCES
+    src/test_client.cc src/tls/tls_stream_test.cc src/tls/tls_test.cc src/certificates/verifier_test.cc
+    src/certificates/tls_files_test.cc
+  DEPS etcdpp::net etcdpp::keys etcdpp_test_support OpenSSL::SSL OpenSSL::Crypto PkgConfig::nghttp2)
 
 etcdpp_add_test(net_client_test SOURCES src/http2/grpc_client_test.cc DEPS etcdpp::net)
 

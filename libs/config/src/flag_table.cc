@@ -387,6 +387,8 @@ std::optional<std::string> set_flag(const Flag& flag, Config& config, std::strin
           },
           [&](std::vector<std::string>* items) -> std::optional<std::string> {
             *items = split_commas(text);
+            // As in etcd, an unset variable of the shell gives one empty name. No name at all would admit everybody.
+            if (items->empty() && flag.name.contains("-allowed-")) items->emplace_back();
             return std::nullopt;
           },
           [&](StringSet set) -> std::optional<std::string> {

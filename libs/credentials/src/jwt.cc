@@ -80,6 +80,10 @@ base::Result<std::shared_ptr<Jwt>> Jwt::create(std::string_view sign_method, std
   return std::shared_ptr<Jwt>(new Jwt(std::move(signature), ttl));
 }
 
+const std::vector<std::string>& Jwt::skipped() const {
+  return signature_->skipped();
+}
+
 base::Result<std::string> Jwt::sign(const Claims& claims, std::int64_t now) {
   const std::int64_t expires = now + std::chrono::ceil<std::chrono::seconds>(ttl_).count();
   const Json header{{"alg", std::string(signature_->method())}, {"typ", "JWT"}};

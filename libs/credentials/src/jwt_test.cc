@@ -138,7 +138,15 @@ TEST_CASE("jwt: keys that cannot work are refused with the reason") {
   CHECK(reason("ES256", "", "").contains("needs priv-key"));
   CHECK(reason("HS256", "public", "").contains("needs priv-key"));
   CHECK(reason("ES256", "text", "").contains("no public key"));
-  CHECK(reason("ES256", "", one.public_key).contains("no private key"));
+  CHECK(reason("ES256", "", one.public_key).contains("no complete PEM block with a private key"));
+}
+
+TEST_CASE("jwt: key files are read as those of TLS are, and what is passed over is told") {
+  Pems pems = pems_for("ES256");
+  for (std::string* pem : {&pems.public_key, &pems.private_key}) pem->insert(pem->find("-----END"), "\n");
+  CHECK((*Jwt::create("ES256", pems.public_key, "\xef\xbb\xbf" + pems.private_key, kTtl))->skipped().empty());
+  const std::string two = pems.public_key + pems_for("ES256").public_key;
+  CHECK((*Jwt::create("ES256", two, pems.private_key + "-----BEGIN A-----", kTtl))->skipped().size() == 2);
 }
 
 }  // namespace etcdpp::credentials

@@ -3,13 +3,12 @@
 #include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
-#include <openssl/pem.h>
 #include <openssl/rsa.h>
-#include <openssl/x509.h>
 
 #include <algorithm>
 
 #include <etcdpp/credentials/errc.h>
+#include <etcdpp/keys/keys.h>
 
 namespace etcdpp::credentials {
 
@@ -45,7 +44,6 @@ struct Frees {
 };
 template <typename T, auto kFree>
 using Owned = std::unique_ptr<T, Frees<kFree>>;
-using Key = std::shared_ptr<EVP_PKEY>;
 
 /// Errors that stay in the queue of a thread would be taken for those of its next TLS call.
 struct ClearsErrors {
@@ -62,17 +60,20 @@ base::Error bad_key(const std::string& reason) {
   return {Errc::kBadTokenOptions, "--auth-token: " + reason};
 }
 
-template <typename T>
-T* read_pem(std::string_view pem, T* (*read)(BIO*, T**, pem_password_cb*, void*)) {
-  const Owned<BIO, BIO_free_all> input(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-  const auto no_prompt = [](char*, int, int, void*) { return -1; };
-  return input ? read(input.get(), nullptr, no_prompt, nullptr) : nullptr;
-}
-
-Key read_public_key(std::string_view pem) {
-  if (const Owned<X509, X509_free> certificate{read_pem(pem, PEM_read_bio_X509)})
-    return {X509_get_pubkey(certificate.get()), EVP_PKEY_free};
-  return {read_pem(pem, PEM_read_bio_PUBKEY), EVP_PKEY_free};
+/// Reads the file of one option, and notes what that has beside its key and cannot be used.
+base::Result<keys::Key> read_key(const std::string& option, std::string_view content,
+                                 base::Result<keys::Key> (*read)(const keys::PemText&),
+                                 std::vector<std::string>& skipped) {
+  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+  if (content.starts_with(kByteOrderMark)) content.remove_prefix(kByteOrderMark.size());
+  const keys::PemText text = keys::read_pem(content);
+  auto key = read(text);
+  if (!key) return bad_key("the file of " + option + ": " + key.error().context);
+  const std::string file = option + ": ";
+  for (const std::string& broken : text.broken) skipped.push_back(file + broken);
+  const auto is_key = [](const keys::PemBlock& block) { return block.type.ends_with(" KEY"); };
+  if (std::ranges::count_if(text.blocks, is_key) > 1) skipped.push_back(file + "only one of its keys is used");
+  return key;
 }
 
 /// Prepares `context` for signing or verifying. As in Go, PSS signs with a salt as long as the hash, and accepts any.
@@ -137,11 +138,11 @@ base::Result<Signature> Signature::create(std::string_view method, std::string_v
     signature.secret_ = private_key;
     return signature;
   }
-  if (!public_key.empty() && !(signature.key_ = read_public_key(public_key)))
-    return bad_key("the file of pub-key has no public key and no certificate in PEM");
+  if (!public_key.empty()) {
+    ETCDPP_ASSIGN(signature.key_, read_key("pub-key", public_key, keys::read_public_key, signature.skipped_));
+  }
   if (!private_key.empty()) {
-    Key key(read_pem(private_key, PEM_read_bio_PrivateKey), EVP_PKEY_free);
-    if (!key) return bad_key("the file of priv-key has no private key in PEM, or an encrypted one");
+    ETCDPP_ASSIGN(keys::Key key, read_key("priv-key", private_key, keys::read_private_key, signature.skipped_));
     if (signature.key_ && EVP_PKEY_eq(signature.key_.get(), key.get()) != 1)
       return bad_key("pub-key and priv-key do not belong together");
     signature.key_ = std::move(key);

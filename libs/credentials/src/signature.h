@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <etcdpp/base/result.h>
 
@@ -23,6 +24,7 @@ class Signature {
                                         std::string_view private_key);
 
   std::string_view method() const;
+  const std::vector<std::string>& skipped() const { return skipped_; }
   bool can_sign() const { return can_sign_; }
   /// Errors: kVerifyOnly and kCannotSign.
   base::Result<std::string> sign(std::string_view message) const;
@@ -34,6 +36,7 @@ class Signature {
   const Algorithm* algorithm_;
   std::string secret_;
   std::shared_ptr<EVP_PKEY> key_;
+  std::vector<std::string> skipped_;
   bool can_sign_ = false;
 };
 

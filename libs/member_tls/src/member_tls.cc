@@ -66,6 +66,12 @@ void warn_of_open_doors(const TlsSide& side, bool self_signed, base::Logger& log
   const bool demands = files.client_cert_auth || !files.trusted_ca_file.empty();
   const bool restricts = !files.crl_file.empty() || !files.allowed_cn.empty() || !files.allowed_hostname.empty();
   if (!side.listens_with_tls) return;
+  if (std::ranges::count(files.allowed_cn, "") != 0) {
+    logger.warn(side.allowed_cn_flag + " has an empty name, which admits the certificates without a common name");
+  }
+  if (std::ranges::count(files.allowed_hostname, "") != 0) {
+    logger.warn(side.allowed_hostname_flag + " has an empty name, which admits no certificate");
+  }
   if (self_signed && (demands || restricts)) {
     logger.warn("with " + side.prefix +
                 "auto-tls, nobody is verified; the flags for CAs, revocation and allowed names have no effect");
@@ -124,26 +130,41 @@ base::Result<std::shared_ptr<net::Tls>> load_side(const TlsSide& side, net::TlsS
   return tls;
 }
 
+/// The label `use` for each kind of file. Null: the member makes no use of it.
+struct FileUses {
+  const char* own;
+  const char* own_as_client;
+  const char* trusted;
+  const char* revoked;
+
+  template <typename Kind>
+  const char* of(Kind kind) const {
+    if (kind == Kind::kOwn) return own;
+    if (kind == Kind::kOwnAsClient) return own_as_client;
+    return kind == Kind::kTrusted ? trusted : revoked;
+  }
+};
+
+void collect_files(net::Tls& tls, const FileUses& uses, Families& families) {
+  for (const net::CertificateExpiry& one : tls.expiries()) {
+    if (uses.of(one.kind) == nullptr) continue;
+    families.gauge("etcdpp_certificate_expiry_timestamp_seconds",
+                   "When the first of the certificates in a file expires, in seconds since 1970.",
+                   static_cast<double>(one.not_after_seconds), {{"file", one.path}, {"use", uses.of(one.kind)}});
+  }
+  for (const net::TlsFileState& one : tls.file_states()) {
+    if (uses.of(one.kind) == nullptr) continue;
+    families.gauge("etcdpp_tls_file_unusable",
+                   "1 if a certificate with its key, a file of CAs or a revocation list cannot be used as it is now.",
+                   one.usable ? 0.0 : 1.0, {{"file", one.path}, {"use", uses.of(one.kind)}});
+  }
+}
+
 }  // namespace
 
 void MemberTls::collect(Families& families) const {
-  using Kind = net::CertificateExpiry::Kind;
-  const auto add = [&families](const net::CertificateExpiry& expiry, const char* use) {
-    families.gauge("etcdpp_certificate_expiry_timestamp_seconds",
-                   "When the first of the certificates in a file expires, in seconds since 1970.",
-                   static_cast<double>(expiry.not_after_seconds), {{"file", expiry.path}, {"use", use}});
-  };
-  if (clients) {
-    for (const net::CertificateExpiry& one : clients->expiries()) {
-      // The member never presents --client-cert-file.
-      if (one.kind != Kind::kOwnAsClient) add(one, one.kind == Kind::kOwn ? "server" : "client-ca");
-    }
-  }
-  if (peers) {
-    for (const net::CertificateExpiry& one : peers->expiries()) {
-      add(one, one.kind == Kind::kOwn ? "peer" : one.kind == Kind::kOwnAsClient ? "peer-client" : "peer-ca");
-    }
-  }
+  if (clients) collect_files(*clients, {"server", nullptr, "client-ca", "client-crl"}, families);
+  if (peers) collect_files(*peers, {"peer", "peer-client", "peer-ca", "peer-crl"}, families);
 }
 
 base::Result<std::shared_ptr<net::Tls>> load_client_tls(const config::Config& config, base::Env& env,

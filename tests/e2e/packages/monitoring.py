@@ -80,6 +80,7 @@ CASES = {
     "ArchiveHasGap": (0, {"etcdpp_archive_gaps_total": turns(0, 1)}),
     "CertificateExpiresSoon": (1, {EXPIRY: f"{30 * DAY + 7200}x240"}),
     "CertificateExpires": (0, {EXPIRY: turns(31 * DAY, 6 * DAY)}),
+    "TlsFileUnusable": (5, {'etcdpp_tls_file_unusable{file="f"}': turns(0, 1)}),
     "AuditLinesDropped": (0, {"etcdpp_audit_dropped_lines_total": turns(0, 1)}),
     "SlowDisk": (
         35,

@@ -95,8 +95,8 @@ def every_listener(work, ca, own, alice):
 
         check("a client that trusts another CA", not is_served(http_port, client_context(refused["foreign"][0], alice)))
         is_logged(member, "a client that trusts another CA", "the client refuses", "--cert-file", '"CN=member"')
-        ca.revocation_list(crl, alice)
-        check("a new revocation counts at once", not is_served(http_port, client_context(ca, alice)))
+        ca.revocation_list(crl, alice, form="PEM")
+        check("a new revocation in PEM counts at once", not is_served(http_port, client_context(ca, alice)))
 
         page = get(metrics_port, client_context(ca, revoked), "/metrics")[1]
         for use, of in ("server", own), ("peer", own), ("client-ca", ca.identity), ("peer-ca", ca.identity):

@@ -108,6 +108,9 @@ def rotate(members, writer, new_ca):
         complaints = [line for line in member.log().splitlines() if "last good content stays in force" in line]
         for flag in "--key-file", "--cert-file", "--peer-cert-file", "--trusted-ca-file", "--peer-trusted-ca-file":
             check_equal(f"{name} tells once about {flag}", sum(f'"error":"{flag} ' in line for line in complaints), 1)
+        for file, use in (members.files.cert, "server"), (members.bundle, "peer-ca"):
+            series = f'etcdpp_tls_file_unusable{{file="{file}",use="{use}"}}'
+            check_equal(f"{name} has a metric for the unusable file of {use}", members.metric(member, series), 1)
         series = f'{EXPIRY}{{file="{members.files.cert}",use="server"}}'
         check_equal(f"{name} tells the new expiry", members.metric(member, series), own.not_after)
     members.install(own)

@@ -157,6 +157,10 @@ def names(program, pki):
             yield f"host name: {name}", is_served(member.must_be_ready().port, pki.ca.issue(name, **how)), accepted
         for subject, accepted in (("/CN=first/CN=last", True), ("/CN=last/CN=first", False)):
             yield subject, is_served(member.peer_port, pki.ca.issue("two", subject=subject)), accepted
+    with running(program, pki, dict.fromkeys(flags, "")) as member:
+        nameless = pki.ca.issue("nameless", subject="/O=etcd")
+        yield "an empty host name", is_served(member.must_be_ready().port, pki.own), False
+        yield "an empty common name", [is_served(member.peer_port, one) for one in (pki.own, nameless)], [False, True]
 
 
 def has_started(member):

@@ -41,6 +41,8 @@ base::Result<std::unique_ptr<Keyring>> Keyring::open(const config::Config& confi
     keyring->simple_tokens_ = std::make_unique<credentials::SimpleTokens>(ttl_of_simple_tokens(config));
   if (options.kind == Kind::kJwt) {
     ETCDPP_ASSIGN(keyring->jwt_, credentials::Jwt::load(options, env));
+    for (const std::string& part : keyring->jwt_->skipped())
+      logger.warn("a part of a file of --auth-token cannot be used", {{"detail", part}});
   }
   if (config.bcrypt_cost >= credentials::kLeastCost && config.bcrypt_cost <= credentials::kLargestCost) {
     keyring->bcrypt_cost_ = static_cast<unsigned>(config.bcrypt_cost);

@@ -7,6 +7,7 @@
 
 #include <etcdpp/net/certificates.h>
 
+#include "extensions.h"
 #include "openssl.h"
 
 namespace etcdpp::net {
@@ -14,15 +15,19 @@ namespace etcdpp::net {
 struct Certificate::Parsed {
   OwnedX509 x509;
   CertificateFacts facts;
-  /// The name of a critical extension that Go does not handle, or empty. Such a certificate is in no chain.
-  std::string unhandled_extension;
-  /// Only the kinds of constraints that Go knows. Null if there is no such extension.
-  Owned<NAME_CONSTRAINTS, NAME_CONSTRAINTS_free> name_constraints;
+  std::int64_t version = 1;
+  std::string subject;  ///< encoded, like the next two
+  std::string issuer;
+  std::string public_key;
+  Extensions extensions;
 };
 
 inline X509* x509_of(const Certificate& certificate) {
   return certificate.parsed().x509.get();
 }
+
+/// Null unless OpenSSL can decode all of it.
+OwnedX509 x509_from_der(std::string_view der);
 
 /// Takes a further reference to `x509`. Both fail with Errc::kBadCertificate for what Go does not parse.
 base::Result<Certificate> certificate_from(X509* x509);

@@ -7,6 +7,7 @@
 #include <etcdpp/base/env.h>
 
 #include "certificate.h"
+#include "file_reading.h"
 #include "tls_files.h"
 
 namespace etcdpp::net {

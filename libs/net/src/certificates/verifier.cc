@@ -3,6 +3,7 @@
 #include <etcdpp/net/certificates.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "certificate.h"
 
@@ -15,15 +16,24 @@ constexpr int kMostRsaBits = 8192;
 
 using Verdict = std::optional<CertificateProblem>;
 
-std::string_view encoded_name(const X509_NAME* name) {
-  const unsigned char* der = nullptr;
-  std::size_t size = 0;
-  X509_NAME_get0_der(name, &der, &size);
-  return {reinterpret_cast<const char*>(der), size};
+bool is_same_certificate(const Certificate& a, const Certificate& b) {
+  return a.parsed().public_key == b.parsed().public_key && X509_cmp(x509_of(a), x509_of(b)) == 0;
 }
 
-bool names_as_issuer(const Certificate& child, const Certificate& parent) {
-  return encoded_name(X509_get_issuer_name(x509_of(child))) == encoded_name(X509_get_subject_name(x509_of(parent)));
+/// Those that `child` names as its issuer. The likeliest by the identifier of their key come first, so that the right
+/// one is tried before the limit of signatures is reached.
+std::vector<const Certificate*> possible_issuers(const Certificate& child, std::span<const Certificate> all) {
+  std::vector<const Certificate*> found;
+  for (const Certificate& one : all) {
+    if (one.parsed().subject == child.parsed().issuer) found.push_back(&one);
+  }
+  const std::string& wanted = child.parsed().extensions.issuer_key_id;
+  std::ranges::stable_sort(found, {}, [&wanted](const Certificate* one) {
+    const std::string& id = one->parsed().extensions.key_id;
+    if (id == wanted) return 0;
+    return id.empty() || wanted.empty() ? 1 : 2;
+  });
+  return found;
 }
 
 bool has_accepted_signature_algorithm(X509* x509) {
@@ -39,7 +49,7 @@ bool has_accepted_signature_algorithm(X509* x509) {
 
 /// What is wrong with a certificate, wherever it is in a chain.
 Verdict judge_alone(const Certificate& certificate, std::int64_t now) {
-  if (const std::string& extension = certificate.parsed().unhandled_extension; !extension.empty()) {
+  if (const std::string& extension = certificate.parsed().extensions.unhandled; !extension.empty()) {
     return {{CertificateFault::kUnsupported, "x509: unhandled critical extension: " + certificate.description() +
                                                  " has the extension " + extension + "; issue it without that"}};
   }
@@ -54,15 +64,12 @@ Verdict judge_alone(const Certificate& certificate, std::int64_t now) {
 
 /// Why `parent` may not sign a chain with this many certificates below it, or empty.
 std::string may_not_sign(const Certificate& parent, bool trusted, std::size_t below) {
-  X509* const x509 = x509_of(parent);
-  const std::uint32_t flags = X509_get_extension_flags(x509);
-  const bool old_root = trusted && X509_get_version(x509) < X509_VERSION_3 && (flags & EXFLAG_BCONS) == 0;
-  if ((flags & EXFLAG_CA) == 0 && !old_root) return "is no CA (basicConstraints)";
-  if (const std::uint32_t usage = X509_get_key_usage(x509); usage != 0 && (usage & KU_KEY_CERT_SIGN) == 0) {
-    return "may not sign certificates (keyUsage)";
-  }
-  if (const long most = X509_get_pathlen(x509); most >= 0 && below - 1 > static_cast<std::size_t>(most)) {
-    return "allows only " + std::to_string(most) + " intermediates below it (pathlen)";
+  const Extensions& extensions = parent.parsed().extensions;
+  const bool old_root = trusted && parent.parsed().version < 3;
+  if (!extensions.is_authority.value_or(old_root)) return "is no CA (basicConstraints)";
+  if (!extensions.may_sign_certificates) return "may not sign certificates (keyUsage)";
+  if (const auto most = extensions.most_intermediates; most && std::cmp_greater(below - 1, *most)) {
+    return "allows only " + std::to_string(*most) + " intermediates below it (pathlen)";
   }
   return {};
 }
@@ -75,7 +82,7 @@ class ChainSearch {
       : intermediates_(presented.subspan(1)), trusted_(trusted), demands_(demands), now_(now), chain_{&presented[0]} {}
 
   Verdict run() {
-    const auto is_leaf = [this](const Certificate& one) { return X509_cmp(x509_of(one), x509_of(*chain_[0])) == 0; };
+    const auto is_leaf = [this](const Certificate& one) { return is_same_certificate(one, *chain_[0]); };
     if (std::ranges::any_of(trusted_, is_leaf)) return judge_chain();
     if (extend()) return std::nullopt;
     return std::move(problem_);
@@ -89,8 +96,12 @@ class ChainSearch {
     const Certificate& child = *chain_.back();
     bool has_candidate = false;
     for (const bool trusted : {true, false}) {
-      for (const Certificate& parent : trusted ? trusted_ : intermediates_) {
-        if (!names_as_issuer(child, parent) || is_in_chain(parent)) continue;
+      std::vector<const Certificate*> tried;
+      for (const Certificate* candidate : possible_issuers(child, trusted ? trusted_ : intermediates_)) {
+        const Certificate& parent = *candidate;
+        const auto is_copy = [&parent](const Certificate* one) { return is_same_certificate(*one, parent); };
+        if (is_in_chain(parent) || std::ranges::any_of(tried, is_copy)) continue;
+        tried.push_back(candidate);
         has_candidate = true;
         if (++signatures_ > kMostSignatures) {
           return unknown(kWholeChain, "too many certificates could be the issuer of " + child.description());
@@ -106,9 +117,13 @@ class ChainSearch {
                                   "; add it there, or present the intermediates after the certificate");
   }
 
+  /// A CA counts as the same if another issuer has signed it.
   bool is_in_chain(const Certificate& candidate) const {
-    return std::ranges::any_of(
-        chain_, [&](const Certificate* one) { return X509_cmp(x509_of(*one), x509_of(candidate)) == 0; });
+    return std::ranges::any_of(chain_, [&other = candidate.parsed()](const Certificate* certificate) {
+      const Certificate::Parsed& one = certificate->parsed();
+      return one.subject == other.subject && one.public_key == other.public_key &&
+             one.extensions.encoded_names == other.extensions.encoded_names;
+    });
   }
 
   bool may_follow(const Certificate& parent, bool trusted) {
@@ -136,42 +151,23 @@ class ChainSearch {
     const bool server = demands_.role == CertificateRole::kServer;
     for (std::size_t i = 0; i < chain_.size(); ++i) {
       const Certificate& one = *chain_[i];
-      // Without the extension, all bits are set.
-      if ((X509_get_extended_key_usage(x509_of(one)) & (XKU_ANYEKU | (server ? XKU_SSL_SERVER : XKU_SSL_CLIENT))) ==
-          0) {
+      const Extensions& extensions = one.parsed().extensions;
+      if (!(server ? extensions.for_servers : extensions.for_clients)) {
         return {{CertificateFault::kWrongUsage, "x509: certificate specifies an incompatible key usage: " +
                                                     one.description() + " lacks the extended key usage " +
                                                     (server ? "serverAuth" : "clientAuth") + "; issue it with that"}};
       }
-      NAME_CONSTRAINTS* const constraints = one.parsed().name_constraints.get();
-      for (std::size_t below = 0; constraints != nullptr && below < i; ++below) {
-        if (NAME_CONSTRAINTS_check(x509_of(*chain_[below]), constraints) == X509_V_OK) continue;
+      for (std::size_t below = 0; extensions.name_constraints && below < i; ++below) {
+        const std::string why = extensions.name_constraints->objection_to(chain_[below]->parsed().extensions.names);
+        if (why.empty()) continue;
         return {{CertificateFault::kNotAllowed,
-                 "x509: a root or intermediate certificate is not authorized to sign for this name: " +
-                     chain_[below]->description() + " has a name outside the constraints of " + one.description()}};
+                 "x509: a root or intermediate certificate is not authorized to sign for this name: in " +
+                     chain_[below]->description() + ", " + why + " of " + one.description()}};
       }
     }
-    if (has_valid_policies()) return std::nullopt;
+    if (has_valid_policies(chain_)) return std::nullopt;
     return {{CertificateFault::kNotAllowed,
              "x509: no valid chains built: " + chain_[0]->description() + " lacks a policy that its issuers demand"}};
-  }
-
-  bool has_valid_policies() const {
-    const auto constrains = [](const Certificate* one) {
-      return X509_get_ext_by_NID(x509_of(*one), NID_policy_constraints, -1) >= 0;
-    };
-    if (std::ranges::none_of(chain_, constrains)) return true;
-    STACK_OF(X509)* const chain = sk_X509_new_null();
-    STACK_OF(ASN1_OBJECT)* const wanted = sk_ASN1_OBJECT_new_null();
-    bool valid = sk_ASN1_OBJECT_push(wanted, OBJ_nid2obj(NID_any_policy)) > 0;
-    for (const Certificate* one : chain_) valid = valid && sk_X509_push(chain, x509_of(*one)) > 0;
-    X509_POLICY_TREE* tree = nullptr;
-    int is_explicit = 0;
-    valid = valid && X509_policy_check(&tree, &is_explicit, chain, wanted, 0) == X509_PCY_TREE_VALID;
-    X509_policy_tree_free(tree);
-    sk_ASN1_OBJECT_free(wanted);
-    sk_X509_free(chain);
-    return valid;
   }
 
   /// Returns whether there is a problem.

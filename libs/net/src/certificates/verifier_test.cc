@@ -66,6 +66,42 @@ TEST_CASE("verifier: the search ends among many certificates of one name") {
   CHECK(verdict(presented + ca.pem(), TestCertificate::authority("other").pem()).contains("too many certificates"));
 }
 
+TEST_CASE("verifier: among many trusted CAs of one name, the identifier of the key finds the issuer") {
+  const Wish wish = root_with("subjectKeyIdentifier", "01");
+  const TestCertificate other(wish), ca(root_with("subjectKeyIdentifier", "02"));
+  std::string others, copies;
+  for (int i = 0; i < 101; ++i) {
+    others += other.issue_as(wish).pem();
+    copies += other.pem();
+  }
+  CHECK(verdict(ca.issue_as(leaf_with("2.5.29.35", "DER:3003800102")).pem(), others + ca.pem()) == "accepted");
+  CHECK(verdict(ca.issue("leaf").pem(), others + ca.pem()).contains("too many certificates"));
+  CHECK(verdict(ca.issue("leaf").pem(), copies + ca.pem()) == "accepted");
+}
+
+TEST_CASE("verifier: a usage without entries allows everything") {
+  CHECK(verdict_on(leaf_with("2.5.29.37", "DER:3000"), root_with("2.5.29.15", "DER:030100")) == "accepted");
+}
+
+TEST_CASE("verifier: name constraints follow the rules of Go") {
+  const auto allows = [](const std::string& constraints, const std::string& names) {
+    return verdict_on(leaf_with("subjectAltName", names), root_with("nameConstraints", constraints)) == "accepted";
+  };
+  CHECK_FALSE(allows("excluded;DNS:admin.corp.test", "DNS:*.CORP.test"));
+  CHECK(allows("excluded;DNS:admin.corp.test", "DNS:*.test,DNS:superadmin.corp.test"));
+  CHECK_FALSE(allows("permitted;DNS:admin.corp.test", "DNS:*.corp.test"));
+  CHECK_FALSE(allows("permitted;DNS:.corp.test", "DNS:corp.test"));
+  CHECK_FALSE(allows("excluded;DNS:corp.test", "DNS:a.corp.test."));
+  CHECK_FALSE(allows("excluded;URI:corp.test", "URI:spiffe://me@prod.corp.test:1/a"));
+  CHECK(allows("permitted;URI:corp.test", "URI:spiffe://prod.corp.test/a"));
+  CHECK_FALSE(allows("permitted;DNS:corp.test", "URI:urn:a"));
+  CHECK_FALSE(allows("excluded;email:corp.test", "email:a@it.corp.test"));
+  CHECK_FALSE(allows("excluded;email:a@corp.test", "email:a@CORP.test"));
+  CHECK(allows("excluded;email:a@corp.test", "email:A@corp.test"));
+  CHECK_FALSE(allows("permitted;IP:10.0.0.0/255.0.0.0", "IP:::1"));
+  CHECK(allows("permitted;IP:9.0.0.0/255.0.0.0,permitted;IP:10.1.2.3/255.0.0.0", "IP:10.0.0.1"));
+}
+
 TEST_CASE("verifier: only an authority may sign") {
   const auto root = TestCertificate::authority("root"), leaf = root.issue("leaf");
   CHECK(verdict(leaf.issue("forged").pem() + leaf.pem(), root.pem()).contains("is no CA"));

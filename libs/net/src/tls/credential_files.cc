@@ -5,34 +5,25 @@
 #include <etcdpp/net/errc.h>
 
 #include "certificates/certificate.h"
+#include "certificates/file_reading.h"
 #include "tls_context.h"
 
 namespace etcdpp::net {
 namespace {
 
 constexpr int kAdvisedRsaBits = 2048;
-constexpr const char* kHalfWritten = "it has an incomplete PEM block, or none";
-
-base::Error error_in(const TlsFile& file, const std::string& why) {
-  return {Errc::kBadTlsFile, file.name() + ": " + why};
-}
-
-template <typename T>
-base::Result<T> naming(const TlsFile& file, base::Result<T> result) {
-  if (!result) return error_in(file, result.error().context);
-  return result;
-}
 
 /// Reads the files into `seen`. Returns whether their contents have changed. An error is returned only once.
 base::Result<bool> read_changed(std::initializer_list<const TlsFile*> files, std::vector<std::string>& seen) {
   std::vector<std::string> contents;
   for (const TlsFile* file : files) {
     if (!file->given()) return false;
-    auto content = naming(*file, read_tls_file(file->path));
+    auto content = read_tls_file(file->path);
     if (!content) {
-      std::vector<std::string> failure(files.size() + 1, content.error().context);
+      const std::string why = file->name() + ": " + content.error().context;
+      std::vector<std::string> failure(files.size() + 1, why);
       if (std::exchange(seen, failure) == failure) return false;
-      return content.error();
+      return base::Error(Errc::kBadTlsFile, why);
     }
     contents.push_back(std::move(*content));
   }
@@ -54,6 +45,7 @@ base::Result<> CredentialFiles::load() {
   ETCDPP_TRY(read_identity(settings_->client_certificate, settings_->client_key, own_as_client_, first.own_as_client));
   ETCDPP_TRY(read_trusted(first));
   if (const auto read = read_revoked(first); !read) {
+    revoked_.usable = false;
     logger_.warn("all client certificates are refused until the revocation list can be read",
                  {{"error", read.error().context}});
   }
@@ -69,22 +61,43 @@ std::shared_ptr<const Credentials> CredentialFiles::present() {
   const auto complain = [this](const base::Error& error) {
     logger_.warn("a TLS file has become unusable; its last good content stays in force", {{"error", error.context}});
   };
-  bool changed = !next.dialling;
-  const auto note = [&](const TlsFile& file, const base::Result<bool>& read) {
-    if (!read) return complain(read.error());
-    if (*read) logger_.info("reloaded a TLS file", {{"flag", file.flag}, {"path", file.path}});
-    changed |= *read;
+  std::vector<std::pair<const TlsFile*, Source*>> changed;
+  const auto note = [&](const TlsFile& file, Source& source, const base::Result<bool>& read) {
+    if (!read) {
+      source.usable = false;
+      complain(read.error());
+    } else if (*read) {
+      changed.emplace_back(&file, &source);
+    }
   };
   const TlsSettings& settings = *settings_;
-  note(settings.certificate, read_identity(settings.certificate, settings.key, own_, next.own));
-  note(settings.client_certificate,
+  note(settings.certificate, own_, read_identity(settings.certificate, settings.key, own_, next.own));
+  note(settings.client_certificate, own_as_client_,
        read_identity(settings.client_certificate, settings.client_key, own_as_client_, next.own_as_client));
-  note(settings.trusted, read_trusted(next));
-  note(settings.revoked, read_revoked(next));
-  if (changed || next.revoked_error != present_->revoked_error) {
-    if (const auto published = publish(std::move(next)); !published) complain(published.error());
+  note(settings.trusted, trusted_, read_trusted(next));
+  note(settings.revoked, revoked_, read_revoked(next));
+  if (changed.empty() && next.dialling && next.revoked_error == present_->revoked_error) return present_;
+  const auto published = publish(std::move(next));
+  if (!published) complain(published.error());
+  for (const auto& [file, source] : changed) {
+    source->usable = published.has_value();
+    if (published) logger_.info("reloaded a TLS file", {{"flag", file->flag}, {"path", file->path}});
   }
   return present_;
+}
+
+std::vector<TlsFileState> CredentialFiles::states() {
+  const TlsSettings& settings = *settings_;
+  if (!settings.certificate.given() && !settings.trusted.given()) return {};
+  present();
+  const std::lock_guard lock(mutex_);
+  using enum TlsFileState::Kind;
+  std::vector<TlsFileState> found{{kOwn, settings.certificate.path, own_.usable},
+                                  {kOwnAsClient, settings.client_certificate.path, own_as_client_.usable},
+                                  {kTrusted, settings.trusted.path, trusted_.usable},
+                                  {kRevoked, settings.revoked.path, revoked_.usable}};
+  std::erase_if(found, [](const TlsFileState& state) { return state.path.empty(); });
+  return found;
 }
 
 base::Result<> CredentialFiles::publish(Credentials next) {
@@ -96,19 +109,22 @@ base::Result<> CredentialFiles::publish(Credentials next) {
   return {};
 }
 
-base::Result<bool> CredentialFiles::read_identity(const TlsFile& certificate, const TlsFile& key, Seen& seen,
+base::Result<> CredentialFiles::accept(const Omissions& omissions, bool replaces, Source& source) {
+  if (replaces && omissions.broken > source.broken) return base::Error(Errc::kBadTlsFile, omissions.last_broken);
+  source.broken = omissions.broken;
+  for (const std::string& part : omissions.parts)
+    logger_.warn("a part of a TLS file cannot be used", {{"detail", part}});
+  return {};
+}
+
+base::Result<bool> CredentialFiles::read_identity(const TlsFile& certificate, const TlsFile& key, Source& source,
                                                   std::shared_ptr<const Identity>& part) {
-  ETCDPP_ASSIGN(const bool changed, read_changed({&certificate, &key}, seen));
+  ETCDPP_ASSIGN(const bool changed, read_changed({&certificate, &key}, source.seen));
   if (!changed) return false;
-  if (part && has_broken_block(seen[0])) return error_in(certificate, kHalfWritten);
-  Identity identity;
-  ETCDPP_ASSIGN(identity.chain, naming(certificate, parse_certificates(seen[0])));
-  ETCDPP_ASSIGN(identity.key, naming(key, parse_private_key(seen[1])));
-  if (X509_check_private_key(x509_of(identity.chain[0]), identity.key.get()) != 1) {
-    ERR_clear_error();
-    return error_in(key, "tls: private key does not match public key of " + identity.chain[0].description() +
-                             ", which is the first in " + certificate.name());
-  }
+  Omissions omissions;
+  ETCDPP_ASSIGN(Identity identity,
+                parse_identity({certificate.name(), source.seen[0]}, {key.name(), source.seen[1]}, omissions));
+  ETCDPP_TRY(accept(omissions, part != nullptr, source));
   warn_about(identity.chain, certificate);
   part = std::make_shared<const Identity>(std::move(identity));
   return true;
@@ -116,15 +132,16 @@ base::Result<bool> CredentialFiles::read_identity(const TlsFile& certificate, co
 
 base::Result<bool> CredentialFiles::read_trusted(Credentials& next) {
   const TlsFile& file = settings_->trusted;
-  ETCDPP_ASSIGN(const bool changed, read_changed({&file}, trusted_));
+  ETCDPP_ASSIGN(const bool changed, read_changed({&file}, trusted_.seen));
   if (!changed) return false;
-  ETCDPP_ASSIGN(Certificates trusted, naming(file, parse_trusted(trusted_[0])));
-  if (trusted.empty() || has_broken_block(trusted_[0])) {
-    if (next.trusted) return error_in(file, kHalfWritten);
+  Omissions omissions;
+  ETCDPP_ASSIGN(Certificates trusted, parse_trusted({file.name(), trusted_.seen[0]}, omissions));
+  if (trusted.empty()) {
     // etcd starts with such a file.
-    logger_.warn("the file of trusted certificates has an incomplete PEM block, or none",
-                 {{"flag", file.flag}, {"path", file.path}, {"certificates", trusted.size()}});
+    if (next.trusted) return base::Error(Errc::kBadTlsFile, omissions.parts.front());
+    trusted_.usable = false;
   }
+  ETCDPP_TRY(accept(omissions, next.trusted != nullptr, trusted_));
   warn_about(trusted, file);
   next.trusted = std::make_shared<const Certificates>(std::move(trusted));
   return true;
@@ -136,11 +153,13 @@ base::Result<bool> CredentialFiles::read_revoked(Credentials& next) {
     if (!next.revoked) next.revoked_error = error.context;
     return error;
   };
-  const auto changed = read_changed({&file}, revoked_);
+  const auto changed = read_changed({&file}, revoked_.seen);
   if (!changed) return failed(changed.error());
   if (!*changed) return false;
-  auto serials = naming(file, parse_revoked(revoked_[0]));
+  Omissions omissions;
+  auto serials = parse_revoked({file.name(), revoked_.seen[0]}, omissions);
   if (!serials) return failed(serials.error());
+  ETCDPP_TRY(accept(omissions, next.revoked != nullptr, revoked_));
   next.revoked = std::make_shared<const SerialNumbers>(std::move(*serials));
   return true;
 }

@@ -12,12 +12,6 @@
 
 namespace etcdpp::net {
 
-/// A certificate with its intermediates, and its key.
-struct Identity {
-  Certificates chain;
-  OwnedKey key;
-};
-
 /// The contents of the files of TlsSettings at one time. A handshake uses one such object from its start to its end.
 ///
 /// Threads: any, because it does not change once it is shared.

@@ -65,6 +65,10 @@ std::vector<CertificateExpiry> Tls::expiries() {
   return found;
 }
 
+std::vector<TlsFileState> Tls::file_states() {
+  return state_->files.states();
+}
+
 void Tls::State::report_rejected(const std::string& listener, const std::string& remote, const std::string& server_name,
                                  const std::string& why, base::Instant now) {
   const auto dropped = failures.admit(listener + why, now);

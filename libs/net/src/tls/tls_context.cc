@@ -96,9 +96,9 @@ bool set_identity(SSL_CTX* context, const Identity& identity) {
       SSL_CTX_use_PrivateKey(context, identity.key.get()) != 1 || SSL_CTX_check_private_key(context) != 1) {
     return false;
   }
-  return std::all_of(identity.chain.begin() + 1, identity.chain.end(), [context](const Certificate& intermediate) {
-    return SSL_CTX_add1_chain_cert(context, x509_of(intermediate)) == 1;
-  });
+  return std::all_of(
+      identity.presented.begin() + 1, identity.presented.end(),
+      [context](const OwnedX509& intermediate) { return SSL_CTX_add1_chain_cert(context, intermediate.get()) == 1; });
 }
 
 /// A client that has several certificates chooses by these names.

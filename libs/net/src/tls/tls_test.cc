@@ -251,11 +251,33 @@ TEST_CASE("tls: files are read by path and content, and the last good ones stay"
   }
   CHECK(secure.log.count("last good content stays in force") == 3);
   CHECK(stays.ask(secure.url) == "old");
+  CHECK_FALSE(secure.security.tls->file_states().at(1).usable);
+  secure.folder.write("two/ca", next.pem());
+  CHECK(secure.security.tls->file_states().at(1).usable);
 
   const auto renewed = secure.ca.issue_as({.names = {"server"}, .last_day = 90});
   const std::int64_t before = secure.security.tls->expiries().at(0).not_after_seconds;
   secure.settings("server", renewed);
   CHECK(secure.security.tls->expiries().at(0).not_after_seconds >= before + 60L * 86400);
+}
+
+TEST_CASE("tls: a block that was broken at the start gets a warning, and does not hold up a renewal") {
+  TestAuthority authority;
+  const TlsSettings settings = authority.settings("own");
+  const auto renew = [&](long days, const std::string& more) {
+    const auto own = authority.ca.issue_as({.names = {"own"}, .last_day = days});
+    authority.folder.write("own", own.key_pem() + own.pem() + " " + authority.ca.pem() + more);
+  };
+  renew(10, "");
+  const auto tls = authority.load(settings);
+  CHECK(authority.log.count("has blanks or other text before BEGIN") == 1);
+  const std::int64_t first = tls->expiries().at(0).not_after_seconds;
+  renew(20, authority.ca.pem().substr(0, 99));
+  CHECK(tls->expiries().at(0).not_after_seconds == first);
+  CHECK_FALSE(tls->file_states().at(0).usable);
+  renew(20, "");
+  CHECK(tls->expiries().at(0).not_after_seconds > first);
+  CHECK(tls->file_states().at(0).usable);
 }
 
 TEST_CASE("tls: unusable files are refused with their flag") {
@@ -269,7 +291,7 @@ TEST_CASE("tls: unusable files are refused with their flag") {
   CHECK(error_with_key(authority.trusted).contains("no complete PEM block with a private key"));
   CHECK(error_with_key(authority.settings("other").key.path).contains("does not match"));
   REQUIRE(::mkfifo(authority.folder.path("pipe").c_str(), 0600) == 0);
-  CHECK(error_with_key(authority.folder.path("pipe")).ends_with("/pipe): it is not a regular file"));
+  CHECK(error_with_key(authority.folder.path("pipe")).ends_with("/pipe): it is a pipe to which nobody writes"));
 }
 
 TEST_CASE("tls: requests that wait in the stream are served, also after a pause") {

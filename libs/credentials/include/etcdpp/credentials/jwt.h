@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/env.h>
@@ -42,6 +43,9 @@ class Jwt {
   static base::Result<std::shared_ptr<Jwt>> create(std::string_view sign_method, std::string_view public_key,
                                                    std::string_view private_key, base::Duration ttl);
   ~Jwt();
+
+  /// The parts of the files that are not used, such as broken blocks, for a warning.
+  const std::vector<std::string>& skipped() const;
 
   /// `now` is the time in seconds since 1970, here and below. Errors: kVerifyOnly and kCannotSign.
   base::Result<std::string> sign(const Claims& claims, std::int64_t now);

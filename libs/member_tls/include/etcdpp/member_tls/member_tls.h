@@ -16,7 +16,7 @@ struct MemberTls {
   std::shared_ptr<net::Tls> clients;  ///< also for metrics
   std::shared_ptr<net::Tls> peers;
 
-  /// Adds when they expire. It reads the files, so do not call it in an I/O thread.
+  /// Adds when they expire, and which files are unusable. It reads them, so do not call it in an I/O thread.
   void collect(Families& families) const;
 };
 

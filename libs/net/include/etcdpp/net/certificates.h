@@ -90,8 +90,8 @@ struct CertificateProblem {
 /// work with etcd work here, and those that etcd refuses are refused. The result is empty if they are accepted.
 ///
 /// Each trusted certificate ends a chain, also an intermediate or the leaf itself. Issuers are found by name and
-/// signature, and all candidates are tried. Of the usages, only the extended one counts, on the whole chain. OpenSSL
-/// checks the signatures, name constraints and policies of each chain.
+/// signature, and all candidates are tried. Of the usages, only the extended one counts, on the whole chain. Name
+/// constraints hold for the alternative names of all certificates below their CA, and never for a subject.
 ///
 /// Threads: any. Limit: at most 100 signatures are checked.
 std::optional<CertificateProblem> verify_certificates(std::span<const Certificate> presented,
@@ -103,6 +103,26 @@ struct KeyPair {
   std::string certificate;
   std::string key;
 };
+
+/// What a file has that cannot be used, and that Go passes over too, such as a PEM block without its end. Each entry is
+/// one line that is safe to print, and begins with the path. The caller shows them as warnings.
+using SkippedParts = std::vector<std::string>;
+
+/// Reads a certificate with its intermediates, and its key, as Go's tls.LoadX509KeyPair does. Both may be in one file.
+/// The result is encoded anew as plain PEM, the key in PKCS #8, which OpenSSL and gRPC take. A path may name a pipe,
+/// also again and in TlsSettings: the process reads it once, and remembers its content.
+///
+/// Errors: Errc::kBadTlsFile, also if the key is not that of the certificate. The context begins with the path of the
+/// file that is at fault. Threads: any that may wait for the disk.
+base::Result<KeyPair> read_key_pair(const std::string& certificate_path, const std::string& key_path,
+                                    SkippedParts& skipped);
+
+/// Reads a file of trusted certificates, as etcd does: each PEM block must be a certificate, and there may be none.
+/// Pipes, errors and threads: as for read_key_pair().
+base::Result<Certificates> read_authorities(const std::string& path, SkippedParts& skipped);
+
+/// The certificates as plain PEM, which OpenSSL and gRPC take.
+std::string pem_of(std::span<const Certificate> certificates);
 
 /// Makes a self-signed certificate for these names and addresses, like that of etcd's --auto-tls: with a key on the
 /// curve P-521, and valid for `years` times 365 days.

@@ -35,8 +35,8 @@ struct TlsSettings {
   TlsFile client_key{};
   /// The trusted certificates. Without this file, those of the system are trusted.
   TlsFile trusted{};
-  /// A revocation list in DER, for listeners. Only its serial numbers count. While it has never been readable, all
-  /// certificates are refused.
+  /// Revocation lists in DER or PEM, for listeners. Only their serial numbers count. While the file has never been
+  /// usable, all certificates are refused.
   TlsFile revoked{};
   /// Listeners demand a certificate if this is set, or if `trusted` is given.
   bool demand_certificate = false;
@@ -72,6 +72,14 @@ struct CertificateExpiry {
   std::int64_t not_after_seconds;  ///< since 1970; the earliest of the file
 };
 
+/// Whether the present content of a file is in force. A key counts as a part of its certificate's file.
+struct TlsFileState {
+  enum class Kind { kOwn, kOwnAsClient, kTrusted, kRevoked };
+  Kind kind;
+  std::string path;
+  bool usable;
+};
+
 /// TLS 1.2 and 1.3 for a Listener or an HttpClient. verify_certificates() judges the other side.
 ///
 /// Each handshake reads the files, and uses them at once if their content has changed. If a file has become unusable,
@@ -92,6 +100,8 @@ class Tls {
   /// Tells about the certificates that the next handshake would use. It reads the files, so do not call it in an I/O
   /// thread.
   std::vector<CertificateExpiry> expiries();
+  /// Tells about each file that is given. It reads them too.
+  std::vector<TlsFileState> file_states();
 
   /// Only this library knows the contents.
   struct State;
