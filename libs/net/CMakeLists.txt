@@ -7,6 +7,7 @@ if(nghttp2_includes)
 endif()
 set(CMAKE_REQUIRED_LIBRARIES ${nghttp2_LINK_LIBRARIES})
 check_symbol_exists(nghttp2_option_set_stream_reset_rate_limit "nghttp2/nghttp2.h" ETCDPP_HAVE_NGHTTP2_RESET_RATE)
+check_symbol_exists(nghttp2_option_set_glitch_rate_limit "nghttp2/nghttp2.h" ETCDPP_HAVE_NGHTTP2_GLITCH_RATE)
 check_symbol_exists(NGHTTP2_EXTPRI_DEFAULT_URGENCY "nghttp2/nghttp2.h" ETCDPP_HAVE_NGHTTP2_EXTPRI_DECLARED)
 unset(CMAKE_REQUIRED_INCLUDES)
 unset(CMAKE_REQUIRED_LIBRARIES)
@@ -80,10 +81,17 @@ etcdpp_add_library(net
     src/certificates/name_constraints.cc
     src/certificates/name_syntax.cc
     src/certificates/policies.cc
+    src/http1/clean_path.cc
+    src/http2/header_check.cc
+    src/loop/guard.cc
   DEPS etcdpp::base
   PRIVATE_DEPS etcdpp::keys PkgConfig::nghttp2 OpenSSL::SSL OpenSSL::Crypto ZLIB::ZLIB resolv)
 if(ETCDPP_HAVE_NGHTTP2_RESET_RATE)
   target_compile_definitions(etcdpp_net PRIVATE ETCDPP_NGHTTP2_RESET_RATE=1)
+endif()
+
+if(ETCDPP_HAVE_NGHTTP2_GLITCH_RATE)
+  target_compile_definitions(etcdpp_net PRIVATE ETCDPP_NGHTTP2_GLITCH_RATE=1)
 endif()
 
 if(ETCDPP_HAVE_NGHTTP2_EXTPRI_DECLARED)
@@ -104,6 +112,8 @@ etcdpp_add_test(net_test
     src/session_fuzz_test.cc
     src/test_client.cc
     src/loop/timer_wheel_test.cc
+    src/http1/clean_path_test.cc
+    src/http2/guards_test.cc
   DEPS etcdpp::net PkgConfig::nghttp2)
 
 etcdpp_add_test(net_tls_test

@@ -8,8 +8,10 @@
 #include <vector>
 
 #include <etcdpp/api/call/grpc_metrics.h>
+#include <etcdpp/api/call/guard_metrics.h>
 #include <etcdpp/metrics/families.h>
 #include <etcdpp/metrics/process_stats.h>
+#include <etcdpp/net/clean_path.h>
 #include <etcdpp/net/listener.h>
 #include <etcdpp/proxy/proxy.h>
 
@@ -28,6 +30,7 @@ class RunningProxy final : public Running {
       : threads_(1, clock), proxy_(threads_[0], std::move(options)) {
     proxy_.add_to(grpc_);
     proxy_.add_to(http_);
+    http_.set_interceptor(net::redirect_to_clean_path);
     grpc_.set_observer(&calls_.emplace(grpc_, threads_.size()));
     http_.handle("/proxy/metrics", [this](net::HttpExchangePtr exchange) {
       exchange->respond({200, {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}}, metrics_text(), {}});
@@ -77,6 +80,7 @@ class RunningProxy final : public Running {
                      number(stats.saved_events));
     families.gauge("etcdpp_grpc_proxy_watchers", "Watchers of clients.", number(stats.watchers));
     calls_->collect(families, false);
+    server::collect_guards(families);
     server::ProcessStats::read().collect(families);
     return std::move(families).text();
   }

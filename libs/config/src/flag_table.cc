@@ -56,7 +56,7 @@ constexpr Flag kFlags[] = {
     {Group::kMember, "max-concurrent-streams", [](Config& c) -> Field { return &c.max_concurrent_streams; }, "math.MaxUint32",
      "Largest number of streams that a client may have open at the same time."},
     {Group::kMember, "grpc-keepalive-min-time", [](Config& c) -> Field { return &c.grpc_keepalive_min_time; }, "",
-     "Shortest time between two pings of a client. If a client sends them faster, its connection is closed."},
+     "Shortest time between two pings of a client. If a client sends them faster, its connection is closed, unless the port has TLS and also serves HTTP."},
     {Group::kMember, "grpc-keepalive-interval", [](Config& c) -> Field { return &c.grpc_keepalive_interval; }, "",
      "Time after which the server pings a silent client. With 0, this and the next flag have their defaults."},
     {Group::kMember, "grpc-keepalive-timeout", [](Config& c) -> Field { return &c.grpc_keepalive_timeout; }, "",

@@ -268,15 +268,17 @@ TEST_CASE("fuzz: sessions of HTTP/1 survive senseless requests in pieces") {
       if (session.wants_read()) session.on_read(std::string_view(bytes).substr(at, n));
       at += n;
       if (!held.empty() && random.one_in(2)) {
-        held.back()->respond(HttpResponse::text(200, "late"));
+        // The answer lets the next request reach the handler, which may add to `held`.
+        const HttpExchangePtr late = std::move(held.back());
         held.pop_back();
+        late->respond(HttpResponse::text(200, "late"));
       }
       out.clear();
       session.fill(out);
       session.after_fill();
     }
     if (random.one_in(2)) session.on_eof();
-    if (random.one_in(2)) held.clear();
+    if (random.one_in(2)) std::exchange(held, {}).clear();
   }
   held.clear();
   CHECK(answered > 2000);

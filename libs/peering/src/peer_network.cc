@@ -8,6 +8,7 @@
 #include <etcdpp/lease/errc.h>
 #include <etcdpp/member/member.h>
 #include <etcdpp/member_tls/ports.h>
+#include <etcdpp/net/clean_path.h>
 #include <etcdpp/peering/room_news.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/transport/errc.h>
@@ -74,6 +75,7 @@ PeerNetwork::PeerNetwork(const config::Config& config, std::shared_ptr<net::Tls>
 
 base::Result<> PeerNetwork::bind() {
   logger_.info("configuring peer listeners", {{"listen-peer-urls", config::url_texts(config_.listen_peer_urls)}});
+  http_.set_interceptor(net::redirect_to_clean_path);
   net::Limits limits = transport::Transport::listener_limits();
   limits.write_timeout = std::max(limits.write_timeout, config_.raft_write_timeout);
   limits.reuse_port = config_.socket_reuse_port;

@@ -85,6 +85,8 @@ net::Limits limits_of(const config::Config& config) {
   limits.write_timeout = kNoProgress;
   limits.max_concurrent_streams = config.max_concurrent_streams;
   limits.keepalive_min_time = config.grpc_keepalive_min_time;
+  // A port of etcd with TLS has gRPC's rules for pings only if it serves nothing but gRPC.
+  limits.keepalive_rules_with_tls = !config.listen_client_http_urls.empty();
   // As in etcd, 0 for either leaves gRPC's own settings, which ping after two hours. gRPC never pings within a second.
   if (config.grpc_keepalive_interval > base::Duration::zero() && config.grpc_keepalive_timeout > base::Duration::zero()) {
     limits.keepalive_interval = std::max<base::Duration>(config.grpc_keepalive_interval, std::chrono::seconds(1));

@@ -8,6 +8,8 @@
 
 #include <fmt/format.h>
 
+#include <etcdpp/net/clean_path.h>
+
 namespace etcdpp::server {
 
 namespace {
@@ -61,7 +63,7 @@ std::optional<net::HttpResponse> judge(const net::HttpRequest& request, const co
       member.auth_enabled && request.path.starts_with("/v3/"))
     return net::HttpResponse::text(400, "CommonName of client sending a request against gateway will be ignored and not used as expected\n");
   if (request.method == "OPTIONS") return net::HttpResponse();
-  return std::nullopt;
+  return net::redirect_to_clean_path(request);
 }
 
 net::HttpHeaders headers_for(const net::HttpRequest& request, const config::Config& config) {

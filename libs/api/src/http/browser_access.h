@@ -19,8 +19,8 @@ namespace etcdpp::server {
 /// While authentication is on, a JSON request with a certificate that names a user gets status 400: a browser would
 /// present that certificate for any page.
 ///
-/// It also answers every OPTIONS request, which is what a browser sends first. The other arguments must
-/// outlive the server.
+/// It also answers every OPTIONS request, which is what a browser sends first, and redirects paths such as
+/// "//health". The other arguments must outlive the server.
 void restrict_browsers(net::HttpServer& server, const config::Config& config, const MemberState& member, base::Logger& logger);
 
 }  // namespace etcdpp::server

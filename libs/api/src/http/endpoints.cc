@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include <etcdpp/net/clean_path.h>
 #include <etcdpp/peering/version_endpoint.h>
 
 #include "browser_access.h"
@@ -13,6 +14,7 @@ namespace etcdpp::server {
 
 void add_monitoring_endpoints(net::HttpServer& server, const Basics& basics, const Cluster& cluster, const Storage& storage,
                               const MetricsPage& page, ReaderPool& readers) {
+  server.set_interceptor(net::redirect_to_clean_path);
   add_health_endpoints(server, basics, cluster, storage);
   // As in etcd, the method does not matter.
   const auto metrics = std::make_shared<MetricsEndpoint>(page, readers);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <etcdpp/api/call/guard_metrics.h>
 #include <etcdpp/api/watch/watch_service.h>
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/member_tls/member_tls.h>
@@ -39,6 +40,7 @@ std::string MetricsPage::text() const {
   versions_.collect(families);
   if (network_) collect_peers(cluster_.state().member_id, network_->numbers(), families);
   tls_.collect(families);
+  collect_guards(families);
   collect_process(families);
   for (const std::string_view name : kZeroCounters) families.counter(name, "Always 0 in this server.", 0);
   for (const std::string_view name : kZeroGauges) families.gauge(name, "Always 0 in this server.", 0);

@@ -4,12 +4,16 @@
 #include <charconv>
 
 #include "basics/ascii.h"
+#include "http1_head.h"
 
 namespace etcdpp::net {
 namespace {
 
-/// The largest number of digits in the size of a chunk. No sender needs more.
-constexpr std::size_t kMostSizeDigits = 8;
+/// The largest number of digits in the size of a chunk, with leading zeros.
+constexpr std::size_t kMostSizeDigits = 16;
+constexpr std::size_t kLongestChunkLine = 4096;
+/// The limit for all extensions and trailers of a body.
+constexpr std::size_t kMostExtras = 64 * 1024;
 
 /// The line before a chunk.
 struct ChunkSize {
@@ -51,32 +55,41 @@ Http1Body::Step Http1Body::next(std::string_view& bytes) {
       if (left_ == 0) phase_ = phase_ == Phase::kLength ? Phase::kDone : Phase::kChunkEnd;
       return Step::kPiece;
     }
-    const Step step = read_line(bytes.front());
+    const std::string_view part = bytes.substr(0, std::min(bytes.find('\n'), bytes.size() - 1) + 1);
+    if (line_.size() + part.size() > (phase_ == Phase::kChunkEnd ? 2 : kLongestChunkLine)) return Step::kMalformed;
+    line_.append(part);
+    bytes.remove_prefix(part.size());
+    if (!line_.ends_with('\n')) return Step::kMore;
+    if (!line_.ends_with("\r\n")) return Step::kMalformed;
+    const Step step = end_line(std::string_view(line_).substr(0, line_.size() - 2));
     if (step != Step::kMore) return step;
-    bytes.remove_prefix(1);
+    if (extras_ > kMostExtras) return Step::kMalformed;
+    line_.clear();
   }
   return Step::kEnd;
 }
 
-Http1Body::Step Http1Body::read_line(char c) {
-  if (const int digit = hex_digit(c); digit >= 0 && phase_ == Phase::kChunkSize && !after_return_) {
-    if (++digits_ > kMostSizeDigits) return Step::kMalformed;
-    left_ = left_ * 16 + static_cast<std::uint64_t>(digit);
-    return Step::kMore;
-  }
-  if (c == '\r' && !after_return_ && (phase_ != Phase::kChunkSize || digits_ > 0)) {
-    after_return_ = true;
-    return Step::kMore;
-  }
-  if (c != '\n' || !std::exchange(after_return_, false)) return Step::kMalformed;
-  if (phase_ == Phase::kChunkSize) {
-    if (left_ > room_) return Step::kTooLarge;
-    if (room_ != kUnlimited) room_ -= left_;
-    digits_ = 0;
-    phase_ = left_ == 0 ? Phase::kTrailer : Phase::kChunk;
-  } else {
+Http1Body::Step Http1Body::end_line(std::string_view line) {
+  if (phase_ == Phase::kChunkSize) return begin_chunk(line);
+  if (line.empty()) {
     phase_ = phase_ == Phase::kTrailer ? Phase::kDone : Phase::kChunkSize;
+    return Step::kMore;
   }
+  extras_ += line.size();
+  HttpHeaders dropped;
+  return add_field(line, dropped) ? Step::kMore : Step::kMalformed;
+}
+
+Http1Body::Step Http1Body::begin_chunk(std::string_view line) {
+  std::uint32_t size = 0;
+  const auto [end, error] = std::from_chars(line.data(), line.data() + std::min(line.size(), kMostSizeDigits), size, 16);
+  const std::string_view rest = line.substr(static_cast<std::size_t>(end - line.data()));
+  if (error != std::errc() || !(trimmed(rest).empty() || (rest.starts_with(';') && is_field_value(rest)))) return Step::kMalformed;
+  if (size > room_) return Step::kTooLarge;
+  if (room_ != kUnlimited) room_ -= size;
+  extras_ += rest.size();
+  left_ = size;
+  phase_ = size == 0 ? Phase::kTrailer : Phase::kChunk;
   return Step::kMore;
 }
 

@@ -3,14 +3,15 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <string>
 #include <string_view>
 
 #include "basics/send_queue.h"
 
 namespace etcdpp::net {
 
-/// Finds the body of an HTTP/1.1 message in the bytes of its connection. It keeps nothing, so a body may be of any size.
-/// Extensions of chunks and trailers are malformed, because two parsers may read them differently.
+/// Finds the body of an HTTP/1.1 message in the bytes of its connection. It keeps none of it, so a body may be of any
+/// size. Extensions of chunks and trailers are dropped. Their lines must end in CR LF, and have no control characters.
 class Http1Body {
  public:
   enum class Step {
@@ -33,18 +34,21 @@ class Http1Body {
   /// A part of the bytes that next() has removed.
   std::string_view piece() const { return piece_; }
   bool ends_with_connection() const { return phase_ == Phase::kRest; }
+  /// Whether there were extensions, blanks after a size, or trailers.
+  bool has_extras() const { return extras_ > 0; }
 
  private:
   enum class Phase { kLength, kChunkSize, kChunk, kChunkEnd, kTrailer, kRest, kDone };
 
-  /// Reads a character of the lines around chunks: a size, an empty line after a chunk, and one after the last chunk.
-  Step read_line(char c);
+  /// Takes one of the lines around chunks, without its end: a size, the empty line after a chunk, or a trailer.
+  Step end_line(std::string_view line);
+  Step begin_chunk(std::string_view line);
 
   Phase phase_ = Phase::kDone;
   std::uint64_t left_ = 0;  // the missing bytes of the body or of the current chunk
   std::uint64_t room_ = 0;  // how large the following chunks may be together
-  std::size_t digits_ = 0;  // of the size of the chunk
-  bool after_return_ = false;
+  std::size_t extras_ = 0;  // in bytes
+  std::string line_;        // as far as it has arrived
   std::string_view piece_;
 };
 

@@ -35,14 +35,22 @@ bool is_host(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return ascii_alnum(c) || kPunctuation.contains(c); });
 }
 
-Http1HeadEnd::Outcome Http1HeadEnd::find(std::string_view bytes, std::size_t& size) {
+std::optional<std::size_t> Http1HeadEnd::find(std::string_view bytes) {
   for (std::size_t end; (end = bytes.find('\n', scanned_)) != std::string_view::npos; line_begin_ = scanned_) {
-    scanned_ = size = end + 1;
-    if (end == line_begin_ || bytes[end - 1] != '\r') return Outcome::kMalformed;
-    if (end == line_begin_ + 1) return Outcome::kFound;
+    scanned_ = end + 1;
+    const bool crlf = end > line_begin_ && bytes[end - 1] == '\r';
+    (crlf ? has_crlf_ : has_bare_line_feed_) = true;
+    if (end == line_begin_ + (crlf ? 1 : 0)) return scanned_;
   }
   scanned_ = bytes.size();
-  return Outcome::kMore;
+  return std::nullopt;
+}
+
+std::string_view take_head_line(std::string_view& head) {
+  std::string_view line = head.substr(0, head.find('\n'));
+  head.remove_prefix(line.size() + 1);
+  if (line.ends_with('\r')) line.remove_suffix(1);
+  return line;
 }
 
 bool add_field(std::string_view line, HttpHeaders& headers) {
@@ -59,7 +67,7 @@ bool add_field(std::string_view line, HttpHeaders& headers) {
 Http1Framing::Http1Framing(const HttpHeaders& headers) {
   for (const auto& [name, value] : headers) {
     if (equal_ignoring_case(name, "content-length")) {
-      ++lengths;
+      if (++lengths > 1 && value != length) lengths_differ = true;
       length = value;
     } else if (equal_ignoring_case(name, "transfer-encoding")) {
       ++encodings;
@@ -72,7 +80,7 @@ Http1Framing::Http1Framing(const HttpHeaders& headers) {
 }
 
 bool Http1Framing::parse_length(std::uint64_t& out) const {
-  if (lengths != 1 || length.empty() || !std::ranges::all_of(length, ascii_digit)) return false;
+  if (lengths_differ || length.empty() || !std::ranges::all_of(length, ascii_digit)) return false;
   const auto parsed = std::from_chars(length.data(), length.data() + length.size(), out);
   if (parsed.ec != std::errc()) out = std::numeric_limits<std::uint64_t>::max();
   return true;

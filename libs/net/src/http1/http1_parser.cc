@@ -17,25 +17,22 @@ Http1Parser::Outcome Http1Parser::parse(std::string_view bytes, std::size_t& use
   used = 0;
   begun_ = begun_ || !bytes.empty();
   if (in_body_) return parse_body(bytes, used);
-  std::size_t size = 0;
-  const auto end = head_end_.find(bytes, size);
-  if (end == Http1HeadEnd::Outcome::kMalformed) return refuse(400);
-  const bool complete = end == Http1HeadEnd::Outcome::kFound;
-  if ((complete ? size : bytes.size()) > max_header_) return refuse(431);
-  if (!complete) return Outcome::kMore;
-  used = size;
-  return parse_header(bytes.substr(0, size));
+  const std::optional<std::size_t> size = head_end_.find(bytes);
+  if (size.value_or(bytes.size()) > max_header_) return refuse(431);
+  // What is not HTTP may have no empty line, so the first line is judged at once.
+  if (request_.method.empty() && (head_end_.has_crlf() || head_end_.has_bare_line_feed())) {
+    std::string_view head = bytes;
+    if (!parse_request_line(take_head_line(head))) return Outcome::kRefused;
+  }
+  if (!size) return Outcome::kMore;
+  used = *size;
+  return parse_fields(bytes.substr(0, *size));
 }
 
-Http1Parser::Outcome Http1Parser::parse_header(std::string_view header) {
-  bool first = true;
-  for (std::size_t end; (end = header.find("\r\n")) != 0; header.remove_prefix(end + 2)) {
-    const std::string_view line = header.substr(0, end);
-    if (std::exchange(first, false)) {
-      if (!parse_request_line(line)) return Outcome::kRefused;
-    } else if (!add_field(line, request_.headers)) {
-      return refuse(400);
-    }
+Http1Parser::Outcome Http1Parser::parse_fields(std::string_view head) {
+  take_head_line(head);
+  for (std::string_view line; !(line = take_head_line(head)).empty();) {
+    if (!add_field(line, request_.headers)) return refuse(400);
   }
   return judge_fields();
 }
@@ -48,10 +45,8 @@ bool Http1Parser::parse_request_line(std::string_view line) {
   const std::string_view target = line.substr(method_end + 1, target_end - method_end - 1);
   if (std::ranges::any_of(target, [](char c) { return static_cast<unsigned char>(c) <= 0x20 || c == 0x7f; })) return refuse(400), false;
   const std::string_view version = line.substr(target_end + 1);
-  if (version != "HTTP/1.1" && version != "HTTP/1.0") {
-    const bool other = version.size() == 8 && version.starts_with("HTTP/") && ascii_digit(version[5]) && version[6] == '.' && ascii_digit(version[7]);
-    return refuse(other ? 505 : 400), false;
-  }
+  if (version.size() != 8 || !version.starts_with("HTTP/") || !ascii_digit(version[5]) || version[6] != '.' || !ascii_digit(version[7])) return refuse(400), false;
+  if (version[5] != '1') return refuse(505), false;
   http_1_0_ = version.back() == '0';
   request_.method = method;
   request_.target = target;
@@ -65,12 +60,14 @@ Http1Parser::Outcome Http1Parser::judge_fields() {
     if (equal_ignoring_case(name, "host")) {
       ++hosts;
       host = value;
-    } else if (equal_ignoring_case(name, "expect")) {
-      expects_continue_ = !http_1_0_ && equal_ignoring_case(value, "100-continue");
     }
   }
   const Http1Framing framing(request_.headers);
-  keep_alive_ = framing.keep_alive(http_1_0_);
+  expects_continue_ = !http_1_0_ && request_.lists("expect", "100-continue");
+  keep_alive_ = framing.keep_alive(http_1_0_) && !head_end_.has_bare_line_feed();
+  // A proxy that ends lines only at CR LF has not seen all fields of such a head. So nothing after the head is read.
+  const bool continues = framing.encodings > 0 || (framing.lengths > 0 && framing.length != "0") || !request_.header("upgrade").empty();
+  if (head_end_.has_crlf() && head_end_.has_bare_line_feed() && continues) return refuse(400);
   if (hosts == 0 && !http_1_0_) return refuse(400, ": missing required Host header");
   if (hosts > 1) return refuse(400);
   if (!is_host(host)) return refuse(400, ": malformed Host header");
@@ -111,14 +108,18 @@ Http1Parser::Outcome Http1Parser::parse_body(std::string_view bytes, std::size_t
   }
 }
 
+std::string_view without_origin(std::string_view target) {
+  const std::size_t scheme = target.starts_with('/') ? std::string_view::npos : target.find("://");
+  if (scheme == std::string_view::npos) return target;
+  if (!equal_ignoring_case(target.substr(0, scheme), "http") && !equal_ignoring_case(target.substr(0, scheme), "https")) return target;
+  return target.substr(std::min(target.find_first_of("/?", scheme + 3), target.size()));
+}
+
 bool split_target(HttpRequest& request) {
-  std::string_view target = request.target;
-  if (const std::size_t scheme = target.find("://"); !target.starts_with('/') && scheme != std::string_view::npos) {
-    if (!equal_ignoring_case(target.substr(0, scheme), "http") && !equal_ignoring_case(target.substr(0, scheme), "https")) return false;
-    target.remove_prefix(std::min(target.find_first_of("/?", scheme + 3), target.size()));
-  } else if (!target.starts_with('/') && !(target == "*" && request.method == "OPTIONS")) {
-    return false;
-  }
+  const std::string_view target = without_origin(request.target);
+  if (target.contains('\t')) return false;
+  const bool had_origin = target.size() < request.target.size();
+  if (!had_origin && !target.starts_with('/') && !(target == "*" && request.method == "OPTIONS")) return false;
   const std::size_t question = std::min(target.find('?'), target.size());
   request.query = question < target.size() ? target.substr(question + 1) : std::string_view();
   if (!percent_decode(target.substr(0, question), false, request.path)) return false;

@@ -13,10 +13,12 @@
 
 namespace etcdpp::net {
 
-/// Parses one HTTP/1.x request from the bytes of a connection (RFC 9112). It refuses everything that two parsers may
-/// read differently, because attackers use such requests to get past proxies. These are: a bare line feed, a folded
-/// line, a blank before the colon, a second Content-Length or Host, a length together with chunks, extensions of
-/// chunks, and trailers.
+/// Parses one HTTP/1.x request from the bytes of a connection (RFC 9112).
+///
+/// Attackers use requests that two parsers read differently to get past proxies. So these are refused: a folded line, a
+/// blank before the colon, a second Host, two different lengths, a length together with chunks, and a body after a head
+/// with both kinds of line ends. Scripts and proxies do send bare line feeds, extensions of chunks and trailers. Such a
+/// request is accepted, but it is the last of its connection, so no other can hide behind it.
 ///
 /// Pure: it uses no socket and no clock. Each request needs a new parser.
 class Http1Parser {
@@ -50,7 +52,7 @@ class Http1Parser {
   unsigned refusal_status() const { return refusal_status_; }
   /// The text after the status in the refusal. It may be empty.
   std::string_view refusal_reason() const { return refusal_reason_; }
-  bool keep_alive() const { return keep_alive_; }
+  bool keep_alive() const { return keep_alive_ && !body_.has_extras(); }
   bool http_1_0() const { return http_1_0_; }
   /// Returns the request without its body, as soon as the header is complete.
   HttpRequest& request() { return request_; }
@@ -58,7 +60,7 @@ class Http1Parser {
 
  private:
   Outcome refuse(unsigned status, std::string_view reason = {});
-  Outcome parse_header(std::string_view header);
+  Outcome parse_fields(std::string_view head);
   bool parse_request_line(std::string_view line);
   /// Checks all fields together: what they say about the body and the connection.
   Outcome judge_fields();
@@ -80,6 +82,9 @@ class Http1Parser {
   unsigned refusal_status_ = 400;
   std::string_view refusal_reason_;
 };
+
+/// The target without "http://host" or "https://host" in front.
+std::string_view without_origin(std::string_view target);
 
 /// Sets the path and the query from the target: "/health?x=1", which may also have a scheme and a host in front, as in
 /// requests to a proxy. Returns false if the target has neither form.

@@ -1,7 +1,6 @@
 #include "http1_response_parser.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "basics/ascii.h"
 
@@ -16,14 +15,12 @@ Http1ResponseParser::Outcome Http1ResponseParser::parse(std::string_view bytes, 
   used = 0;
   while (!in_body_) {
     const std::string_view rest = bytes.substr(used);
-    std::size_t size = 0;
-    const auto end = head_end_.find(rest, size);
-    if (end == Http1HeadEnd::Outcome::kMalformed) return refuse("a line of the response does not end in CR LF");
-    const bool complete = end == Http1HeadEnd::Outcome::kFound;
-    if ((complete ? size : rest.size()) > kMostHead) return refuse("the head of the response is too large");
-    if (!complete) return Outcome::kMore;
-    used += size;
-    const Outcome outcome = parse_head(rest.substr(0, size));
+    const std::optional<std::size_t> size = head_end_.find(rest);
+    if (head_end_.has_bare_line_feed()) return refuse("a line of the response does not end in CR LF");
+    if (size.value_or(rest.size()) > kMostHead) return refuse("the head of the response is too large");
+    if (!size) return Outcome::kMore;
+    used += *size;
+    const Outcome outcome = parse_head(rest.substr(0, *size));
     if (outcome != Outcome::kMore) return outcome;
   }
   std::string_view rest = bytes.substr(used);
@@ -46,16 +43,10 @@ Http1ResponseParser::Outcome Http1ResponseParser::finish() {
 
 Http1ResponseParser::Outcome Http1ResponseParser::parse_head(std::string_view head) {
   headers_.clear();
-  bool first = true;
-  for (std::size_t end; (end = head.find("\r\n")) != 0; head.remove_prefix(end + 2)) {
-    const std::string_view line = head.substr(0, end);
-    if (std::exchange(first, false)) {
-      if (!parse_status_line(line)) return refuse("the answer is not a response of HTTP/1.x");
-    } else if (!add_field(line, headers_)) {
-      return refuse("a header of the response is malformed");
-    }
+  if (!parse_status_line(take_head_line(head))) return refuse("the answer is not a response of HTTP/1.x");
+  for (std::string_view line; !(line = take_head_line(head)).empty();) {
+    if (!add_field(line, headers_)) return refuse("a header of the response is malformed");
   }
-  if (first) return refuse("the answer is not a response of HTTP/1.x");
   if (status_ == 101) return refuse("the server wants another protocol");
   if (status_ / 100 != 1) return judge_fields();
   if (++interim_ > kMostInterim) return refuse("there are too many interim responses");

@@ -174,6 +174,7 @@ std::size_t Http1Session::take_upload(std::string_view bytes) {
       const bool answered_in_part = exchange_->begun();
       disconnect();
       closing_ = true;
+      host_.report_closing(Guard::kProtocolError);
       if (!answered_in_part) refuse(parser_->refusal_status(), parser_->refusal_reason());
     }
   }
@@ -181,6 +182,7 @@ std::size_t Http1Session::take_upload(std::string_view bytes) {
 }
 
 void Http1Session::end_upload() {
+  keep_alive_ = keep_alive_ && parser_->keep_alive();
   uploading_ = false;
   parser_ = std::make_unique<Http1Parser>(limits_.max_http1_header, limits_.max_http1_body);
   const std::unique_ptr<HttpUpload> upload = std::move(upload_);
@@ -210,6 +212,7 @@ void Http1Session::pass_switched_bytes() {
 }
 
 void Http1Session::refuse(unsigned status, std::string_view reason) {
+  host_.report_closing(status == 413 || status == 431 ? Guard::kRequestTooLarge : status == 503 ? Guard::kTooManyRequests : Guard::kProtocolError);
   const std::string line = std::to_string(status) + " " + std::string(http_reason(status)) + std::string(reason);
   const std::string_view body = status == 501 ? std::string_view("Unsupported transfer encoding") : line;
   out_.append("HTTP/1.1 " + line + "\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n");
@@ -316,6 +319,7 @@ std::optional<base::Instant> Http1Session::check_time(base::Instant at) {
       uploaded_lately_ = 0;
     }
     if (waiting_since_ + limits_.message_timeout > at) return waiting_since_ + limits_.message_timeout;
+    host_.report_closing(Guard::kBodyTimeout);
     closing_ = true;
     disconnect();
   }
@@ -330,6 +334,7 @@ std::optional<base::Instant> Http1Session::check_time(base::Instant at) {
     in_time = in_time && (comes_on || !receive_share_.ends_stalled_call(thread_.io(), limits_.stalled_message_timeout));
   }
   if (in_time) return granted() ? std::min(due, at + limits_.stalled_message_timeout) : due;
+  host_.report_closing(parser_->in_body() ? Guard::kBodyTimeout : parser_->begun() ? Guard::kHeaderTimeout : Guard::kIdleTimeout);
   closing_ = true;
   receive_share_.release(*this);
   return std::nullopt;

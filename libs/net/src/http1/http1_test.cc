@@ -174,14 +174,14 @@ TEST_CASE("http1: what two parsers may read differently is refused, and the conn
   const std::string smuggled = "GET /echo HTTP/1.1\r\nHost: a\r\n\r\n";
   for (const std::string& bytes : {
            post + "Content-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", post + "Transfer-Encoding: chunked\r\nContent-Length: 5\r\n\r\n0\r\n\r\n",
-           post + "Content-Length: 5\r\nContent-Length: 6\r\n\r\nhello!", post + "Content-Length: 5\r\nContent-Length: 5\r\n\r\nhello",
+           post + "Content-Length: 5\r\nContent-Length: 6\r\n\r\nhello!", post + "Content-Length: 5\r\nContent-Length: 05\r\n\r\nhello",
            post + "Content-Length: -1\r\n\r\n", post + "Content-Length: +5\r\n\r\nhello", post + "Content-Length: 5, 5\r\n\r\nhello", post + "Content-Length: 0x5\r\n\r\nhello",
            post + "Content-Length : 5\r\n\r\nhello", post + "Content-Length:\r\n\r\n", post + "Content-\tLength: 5\r\n\r\nhello",
            post + "X: a\r\n Content-Length: 5\r\n\r\nhello", post + " Content-Length: 5\r\n\r\nhello", post + "Content-Length: 5\n\r\nhello", post + "X: a\rContent-Length: 5\r\n\r\nhello",
-           post + std::string("X: a\0b\r\n\r\n", 10), post + "no colon\r\n\r\n", std::string("GET /echo HTTP/1.1\nHost: a\n\n"), std::string("GET  /echo HTTP/1.1\r\nHost: a\r\n\r\n"),
+           post + std::string("X: a\0b\r\n\r\n", 10), post + "no colon\r\n\r\n", post + "X: a\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", post + "X: a\nUpgrade: websocket\r\n\r\n", std::string("GET  /echo HTTP/1.1\r\nHost: a\r\n\r\n"),
            std::string("GET /echo /x HTTP/1.1\r\nHost: a\r\n\r\n"), std::string("GET /echo\tx HTTP/1.1\r\nHost: a\r\n\r\n"), std::string("POST /echo HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n"),
-           chunked + "ffffffffffffffffff\r\nx", chunked + "3;x=y\r\nabc\r\n0\r\n\r\n", chunked + "3 \r\nabc\r\n0\r\n\r\n", chunked + "3\nabc\r\n0\r\n\r\n", chunked + "0x3\r\nabc\r\n0\r\n\r\n",
-           chunked + "3\r\nabcd\r\n0\r\n\r\n", chunked + "\r\n", chunked + "0\r\nContent-Length: 5\r\n\r\n"}) {
+           chunked + "ffffffffffffffffff\r\nx", chunked + "3;x=\ny\r\nabc\r\n0\r\n\r\n", chunked + "3;x\ry\r\nabc\r\n0\r\n\r\n", chunked + "3 3\r\nabc\r\n0\r\n\r\n", chunked + "3\nabc\r\n0\r\n\r\n", chunked + "0x3\r\nabc\r\n0\r\n\r\n",
+           chunked + "3\r\nabcd\r\n0\r\n\r\n", chunked + "\r\n", chunked + "0\r\n", chunked + "0\r\nX: y\n\n", chunked + "3;" + std::string(5000, 'x') + "\r\n"}) {
     CAPTURE(bytes);
     const std::string answer = server.ask(bytes + smuggled, true);
     CHECK(first_line(answer) == "HTTP/1.1 400 Bad Request");
@@ -195,6 +195,33 @@ TEST_CASE("http1: what two parsers may read differently is refused, and the conn
     CHECK(count_of(answer, "HTTP/1.1 ") == 1);
     CHECK(body_of(answer) == "Unsupported transfer encoding");
   }
+}
+
+TEST_CASE("http1: a request with bare line feeds, extensions of chunks or trailers is answered, but none behind it") {
+  HttpFixture server;
+  const std::string post = "POST /echo HTTP/1.1\r\nHost: a\r\n";
+  const std::string chunked = post + "Transfer-Encoding: chunked\r\n\r\n";
+  const std::string next = "GET /echo HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
+  const std::pair<std::string, std::string> requests[] = {
+      {"GET /echo HTTP/1.1\nHost: a\n\n", " "},
+      {"GET /echo HTTP/1.1\r\nHost: a\r\n\n", " "},
+      {"POST /echo HTTP/1.1\nHost: a\nContent-Length: 3\n\nabc", " abc"},
+      {chunked + "3;x=\"y\"\r\nabc\r\n0\r\n\r\n", " abc"},
+      {chunked + "3 \r\nabc\r\n0\r\n\r\n", " abc"},
+      {chunked + "3\r\nabc\r\n0\r\nContent-Length: 5\r\nX: y\r\n\r\n", " abc"}};
+  for (const auto& request : requests) {
+    CAPTURE(request.first);
+    const std::string answer = server.ask(request.first + next, true);
+    CHECK(first_line(answer) == "HTTP/1.1 200 OK");
+    CHECK(count_of(answer, "HTTP/1.1 ") == 1);
+    CHECK(answer.ends_with(request.second));
+  }
+  // All parsers that accept these agree on their ends.
+  for (const std::string& bytes : {post + "Content-Length: 3\r\nContent-Length: 3\r\n\r\nabc", chunked + "0000000000000003\r\nabc\r\n0\r\n\r\n"})
+    CHECK(count_of(server.ask(bytes + next, true), "HTTP/1.1 200 OK") == 2);
+  std::string endless = chunked + "0\r\n";
+  for (int i = 0; i < 100; ++i) endless += "X: " + std::string(1000, 'y') + "\r\n";
+  CHECK(first_line(server.ask(endless, true)) == "HTTP/1.1 400 Bad Request");
 }
 
 TEST_CASE("http1: the host's name and the target's form") {

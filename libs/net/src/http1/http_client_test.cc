@@ -468,6 +468,7 @@ TEST_CASE("http client: responses that are odd but valid") {
       {"HTTP/1.1 200\r\ncontent-LENGTH:  2 \r\n\r\nok", "ok"},
       {"HTTP/1.1 204 No Content\r\nContent-Length: 5\r\n\r\n", ""},
       {"HTTP/1.1 200 OK\r\nTransfer-Encoding: Chunked\r\n\r\n0A\r\n0123456789\r\n1\r\n!\r\n0\r\n\r\n", "0123456789!"},
+      {"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2;x\r\nab\r\n0\r\nX: y\r\n\r\n", "ab"},
       {"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok and more", "ok"},
   };
   std::atomic<std::size_t> next = 0;
@@ -499,7 +500,7 @@ TEST_CASE("http client: hostile responses fail with a reason") {
       "HTTP/1.1 101 Switching Protocols\r\n\r\n", interim + ok + "\r\n", ok + "no colon\r\n\r\n", ok + "X : y\r\n\r\n", ok + "X: a\r\n b\r\n\r\n", ok + std::string("X: a\0b\r\n\r\n", 10),
       ok + "Content-Length: -1\r\n\r\n", ok + "Content-Length: 1\r\nContent-Length: 2\r\n\r\nab", ok + "Content-Length: 1x\r\n\r\na", ok + "Content-Length: 3\r\n\r\nab",
       ok + "Content-Length: 99999999999999999999999\r\n\r\nab", ok + "Content-Length: 3\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", ok + "Transfer-Encoding: gzip\r\n\r\nab",
-      chunked + "x", chunked + "fffffffff\r\n", chunked + "-1\r\n", chunked + "\r\n", chunked + "2\r\nabc\r\n", chunked + "2;x\r\nab\r\n0\r\n\r\n", chunked + "2\r\nab\r\n0\r\nX: y\r\n\r\n", chunked + "2\r\nab\r\n",
+      chunked + "x", chunked + "fffffffff\r\n", chunked + "-1\r\n", chunked + "\r\n", chunked + "2\r\nabc\r\n", chunked + "2;x\nab\r\n0\r\n\r\n", chunked + "2\r\nab\r\n0\r\nno colon\r\n\r\n", chunked + "2\r\nab\r\n",
       ok + "X: " + std::string(70'000, 'x') + "\r\n\r\n", std::string(100'000, 'y'), ok + std::string(100'000, 'z')};
   std::atomic<std::size_t> next = 0;
   OddServer odd([&](OddServer::Peer& peer, int) {

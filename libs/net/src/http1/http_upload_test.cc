@@ -123,7 +123,7 @@ TEST_CASE("http upload: an answer before the end of the body ends the connection
 TEST_CASE("http upload: malformed chunks are refused, and a client that leaves ends the upload") {
   UploadFixture server;
   const std::string chunked = kPostUp + "Transfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n";
-  for (const char* rest : {"x\r\n", "3\r\nabcd\r\n", "123456789\r\n", "0\r\nX: y\r\n\r\n"}) CHECK(server.ask(chunked + rest).starts_with("HTTP/1.1 400 "));
+  for (const char* rest : {"x\r\n", "3\r\nabcd\r\n", "123456789\r\n", "0\r\nX: y\n\r\n"}) CHECK(server.ask(chunked + rest).starts_with("HTTP/1.1 400 "));
   CHECK(server.ask(chunked + "4\r\nab") == "");
   CHECK(eventually([&] { return server.log.destroyed == 5; }));
   CHECK(server.log.ended == 0);

@@ -114,6 +114,10 @@ struct GrpcLink::Callbacks {
     nghttp2_session_callbacks_set_on_frame_not_send_callback(callbacks, on_not_sent);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_stream_closed);
     nghttp2_option_set_no_auto_window_update(option, 1);
+#if NGHTTP2_VERSION_NUM >= 0x013200
+    // The text of an error may begin or end with a blank.
+    nghttp2_option_set_no_rfc9113_leading_and_trailing_ws_validation(option, 1);
+#endif
     // Headers that a server has accepted from its client must be able to go on.
     nghttp2_option_set_max_send_header_block_length(option, 128 * 1024);
     const int failed = nghttp2_session_client_new2(&session, callbacks, &link, option);

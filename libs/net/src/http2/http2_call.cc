@@ -94,6 +94,7 @@ void Http2Call::reset_for_pool() {
   deadline_.reset();
   path_.clear();
   http_method_.clear();
+  has_http_scheme_ = false;
   subtype_.clear();
   trim(header_text_);
   headers_.clear();
@@ -128,7 +129,9 @@ void Http2Call::add_header(std::string_view name, std::string_view value) {
     path_ = value;
   } else if (name == ":method") {
     http_method_ = value;
-  } else if (name != ":scheme") {
+  } else if (name == ":scheme") {
+    has_http_scheme_ = value == "http" || value == "https";
+  } else {
     const auto at = static_cast<std::uint32_t>(header_text_.size());
     headers_.push_back({at, static_cast<std::uint32_t>(name.size()), at + static_cast<std::uint32_t>(name.size()),
                         static_cast<std::uint32_t>(value.size())});
@@ -166,7 +169,7 @@ std::optional<std::pair<unsigned, Status>> Http2Call::judge_headers() {
         grpc = true;
         if (value.size() > kGrpcContentType.size() + 1 && value[kGrpcContentType.size()] == '+') subtype_ = value.substr(kGrpcContentType.size());
       }
-    } else if (name == "grpc-timeout") {
+    } else if (name == "grpc-timeout" && !value.empty()) {
       if (const auto timeout = parse_grpc_timeout(value)) {
         const base::Duration most = base::Instant::max() - started_at_;
         deadline_ = started_at_ + std::min(*timeout, most);
@@ -197,7 +200,7 @@ std::optional<std::pair<unsigned, Status>> Http2Call::judge_headers() {
   return std::nullopt;
 }
 
-void Http2Call::on_headers_complete() {
+void Http2Call::on_headers_complete(bool body_follows) {
   CallRef keep(*this);
   const auto refuse = [&](unsigned http_status, const Status& status) {
     finish_requested_ = discard_input_ = headers_sent_ = trailers_sent_ = true;
@@ -205,7 +208,7 @@ void Http2Call::on_headers_complete() {
     session_->submit_trailers_only(*this, http_status, status);
   };
   if (const auto wrong = judge_headers()) {
-    if (session_->serves_http() && !is_grpc(metadata("content-type"))) return hand_over();
+    if (session_->serves_http() && !is_grpc(metadata("content-type"))) return hand_over(body_follows);
     return refuse(wrong->first, wrong->second);
   }
   const GrpcServer& server = session_->server();
@@ -215,25 +218,26 @@ void Http2Call::on_headers_complete() {
   if (encoding_ == Encoding::kUnknown) {
     return end_call(StatusCode::kUnimplemented, "grpc: Decompressor is not installed for grpc-encoding " + quoted(metadata("grpc-encoding")));
   }
-  if (deadline_ && *deadline_ <= started_at_) return end_call(StatusCode::kDeadlineExceeded, "context deadline exceeded");
+  if (deadline_ && *deadline_ <= started_at_) return cancel_call(CancelReason::kDeadlineExceeded);
   arm_timer();
   if (method_->kind == MethodKind::kBidiStream) open_stream();
 }
 
-void Http2Call::hand_over() {
+void Http2Call::hand_over(bool body_follows) {
   HttpRequest request;
   request.method = http_method_;
   request.target = path_;
   // A client may send the name of the host in one of two ways, or in both.
-  const bool has_authority = metadata(":authority").data() != nullptr;
+  const bool has_authority = !metadata(":authority").empty();
   for (const Header& header : headers_) {
     const std::string_view name = slice(header.name_at, header.name_size);
-    if (name == "host" && has_authority) continue;
+    if (name == (has_authority ? "host" : ":authority")) continue;
     request.headers.emplace_back(name == ":authority" ? "host" : name, slice(header.value_at, header.value_size));
   }
   request_charge_ = {};
   attached_ = false;  // so the call returns to its pool when the last reference is gone
-  session_->open_request(*this, std::move(request), header_bytes_ > session_->limits().max_header_list);
+  session_->open_request(*this, std::move(request),
+                         {.too_large = header_bytes_ > session_->limits().max_header_list, .has_http_scheme = has_http_scheme_, .body_follows = body_follows});
 }
 
 void Http2Call::open_stream() {
@@ -394,7 +398,10 @@ void Http2Call::cancel_call(CancelReason reason) {
   std::unique_ptr<GrpcStream> stream = std::move(stream_);
   drop_output();
   switch (reason) {
-    case CancelReason::kDeadlineExceeded: end_call(StatusCode::kDeadlineExceeded, "context deadline exceeded"); break;
+    case CancelReason::kDeadlineExceeded:
+      if (!headers_sent_) session_->count_cancellation(thread_.io().now() - started_at_);
+      end_call(StatusCode::kDeadlineExceeded, "context deadline exceeded");
+      break;
     case CancelReason::kShutdown: end_call(StatusCode::kUnavailable, "etcdserver: server stopped"); break;
     case CancelReason::kClientCancelled:
     case CancelReason::kDisconnected:

@@ -53,7 +53,7 @@ class Http2Call final : public GrpcCall, private Timer, private ReceiveGrant {
   /// The stream has ended. If the call was not finished, it is cancelled. This may return the call to the pool.
   void detach(CancelReason reason);
   void add_header(std::string_view name, std::string_view value);
-  void on_headers_complete();
+  void on_headers_complete(bool body_follows);
   void on_data(const char* bytes, std::size_t size);
   void on_remote_end();
   /// The next bytes of the response for a DATA frame, at most `room`.
@@ -142,7 +142,7 @@ class Http2Call final : public GrpcCall, private Timer, private ReceiveGrant {
   /// The fault in the header of the request, with its HTTP status. Empty if there is none.
   std::optional<std::pair<unsigned, Status>> judge_headers();
   /// Gives the stream to the handlers of the HttpServer, because its request is not a gRPC call.
-  void hand_over();
+  void hand_over(bool body_follows);
   void open_stream();
   /// Whether data from the client is held back for now. Its window then closes.
   bool receiving_paused();
@@ -184,6 +184,7 @@ class Http2Call final : public GrpcCall, private Timer, private ReceiveGrant {
   // The header of the request.
   std::string path_;
   std::string http_method_;
+  bool has_http_scheme_ = false;
   std::string header_text_;
   std::vector<Header> headers_;
   std::size_t header_bytes_ = 0;

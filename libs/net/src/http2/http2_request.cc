@@ -3,10 +3,10 @@
 #include <nghttp2/nghttp2.h>
 
 #include <algorithm>
-#include <charconv>
 #include <string>
 
-#include "basics/ascii.h"
+#include "header_check.h"
+#include "http1/http1_head.h"
 #include "http1/http1_parser.h"
 #include "http2_request_table.h"
 #include "http2_session.h"
@@ -32,6 +32,11 @@ std::size_t memory_of(const HttpRequest& request) {
   return bytes;
 }
 
+bool is_foreign_to_http2(const HttpHeaders::value_type& header) {
+  const auto& [name, value] = header;
+  return belongs_to_http1(name) || (name == "te" && value != "trailers" && !value.empty());
+}
+
 }  // namespace
 
 Http2Request::Http2Request(Http2Session& session, Http2RequestTable& table, ThreadState& thread, const HttpServer& server,
@@ -48,20 +53,21 @@ Http2Request::~Http2Request() {
 
 // The request.
 
-void Http2Request::begin(bool header_too_large) {
+void Http2Request::begin(Head head) {
   request_.peer = session_.peer();
   request_.tls = session_.tls_peer();
   count_request_memory();
-  if (header_too_large) return refuse(431);
+  if (head.too_large) return refuse(431);
   if (!session_.held_requests().has_room()) return refuse(503, ": too many requests are open");
-  if (const std::string_view length = request_.header("content-length"); !length.empty()) {
-    std::size_t bytes = 0;
-    const auto parsed = std::from_chars(length.data(), length.data() + length.size(), bytes);
-    if (parsed.ec != std::errc() || bytes > session_.limits().max_http1_body) return refuse(413);
+  if (request_.method.empty() || !head.has_http_scheme || !split_target(request_)) return refuse(400);
+  if (std::ranges::any_of(request_.headers, is_foreign_to_http2)) return refuse(400, ": a header is not valid in HTTP/2");
+  if (const Http1Framing framing(request_.headers); head.body_follows && framing.lengths > 0) {
+    std::uint64_t bytes = 0;
+    if (!framing.parse_length(bytes)) return refuse(400, ": malformed Content-Length");
+    if (bytes > session_.limits().max_http1_body) return refuse(413);
     announced_ = bytes;
   }
-  if (!split_target(request_)) return refuse(400);
-  if (equal_ignoring_case(request_.header("expect"), "100-continue")) session_.submit_continue(stream_id_);
+  if (request_.lists("expect", "100-continue")) session_.submit_continue(stream_id_);
   arm_for_body();
 }
 
@@ -84,9 +90,9 @@ void Http2Request::on_data(std::string_view bytes) {
   }
   const std::size_t most = session_.limits().max_http1_body;
   const std::size_t size = request_.body.size() + bytes.size();
-  if (size > most) {
+  if (size > announced_.value_or(most)) {
     session_.consume(stream_id_, bytes.size());
-    return refuse(413);
+    return announced_ ? reset_as_malformed() : refuse(413);
   }
   if (!granted() && !waiting() && size != announced_ && session_.receive_share().ask(*this, announced_.value_or(most))) on_granted();
   request_.body.append(bytes);
@@ -122,6 +128,7 @@ void Http2Request::stop_receiving() {
 void Http2Request::on_remote_end() {
   remote_closed_ = true;
   if (!receiving_) return;
+  if (announced_ && *announced_ != request_.body.size()) return reset_as_malformed();
   stop_receiving();
   // The body is no longer a part of the memory for half messages.
   if (!session_.held_requests().has_room()) return refuse(503, ": too many requests are open");
@@ -162,6 +169,16 @@ void Http2Request::refuse(unsigned status, std::string_view reason) {
   send_head(status, {{"Content-Type", "text/plain; charset=utf-8"}}, false);
   if (!head_only) send_body(std::to_string(status).append(" ").append(http_reason(status)).append(reason));
   end_response();
+}
+
+void Http2Request::reset_as_malformed() {
+  stop_receiving();
+  session_.reset(stream_id_, NGHTTP2_PROTOCOL_ERROR);
+}
+
+std::optional<base::Duration> Http2Request::unanswered_for() const {
+  if (answer_begun_) return std::nullopt;
+  return session_.now() - started_at_;
 }
 
 void Http2Request::disconnect() {

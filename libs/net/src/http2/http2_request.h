@@ -30,12 +30,20 @@ class Http2Request final : public ResponseSender, private Timer, private Receive
                HttpRequest request);
   ~Http2Request() override;
 
-  /// Checks the header. A bad request is answered at once.
-  void begin(bool header_too_large);
+  /// What the header block has shown, apart from the HttpRequest.
+  struct Head {
+    bool too_large = false;
+    bool has_http_scheme = false;
+    bool body_follows = false;
+  };
+  /// Checks the header as Go's net/http does. A bad request is answered at once.
+  void begin(Head head);
   void on_data(std::string_view bytes);
   void on_remote_end();
   /// Whether it was answered without a handler, for example because it has waited for too long.
   bool refused() const { return answer_begun_ && exchange_ == nullptr; }
+  /// Its age, if its answer has not begun.
+  std::optional<base::Duration> unanswered_for() const;
   /// Lets the handler answer. The request is complete, and there is room for the answer.
   void dispatch();
   /// Writes the next bytes of the body for a DATA frame, at most `room`. Empty if there are none now.
@@ -63,6 +71,8 @@ class Http2Request final : public ResponseSender, private Timer, private Receive
   void on_exchange_gone() override;
 
   void refuse(unsigned status, std::string_view reason = {});
+  /// The body does not have the length that was announced.
+  void reset_as_malformed();
   void give_window_back(std::size_t bytes);
   void stop_receiving();
   /// Called when there are more bytes for the client. `first` is true if it had taken everything before.

@@ -9,10 +9,10 @@ Http2Request* Http2RequestTable::find(std::int32_t stream) const {
   return found == requests_.end() ? nullptr : found->second.get();
 }
 
-void Http2RequestTable::open(std::int32_t stream, HttpRequest request, bool header_too_large) {
+void Http2RequestTable::open(std::int32_t stream, HttpRequest request, Http2Request::Head head) {
   auto& opened = requests_[stream];
   opened = std::make_unique<Http2Request>(session_, *this, thread_, server_, stream, std::move(request));
-  opened->begin(header_too_large);
+  opened->begin(head);
 }
 
 bool Http2RequestTable::on_data(std::int32_t stream, std::string_view bytes) {
@@ -30,6 +30,11 @@ void Http2RequestTable::on_stream_close(std::int32_t stream) {
   if (request == nullptr) return;
   request->on_stream_close();
   if (!request->held()) remove(stream);
+}
+
+std::optional<base::Duration> Http2RequestTable::unanswered_for(std::int32_t stream) const {
+  const Http2Request* request = find(stream);
+  return request != nullptr ? request->unanswered_for() : std::nullopt;
 }
 
 bool Http2RequestTable::has_room_for_answer() const {

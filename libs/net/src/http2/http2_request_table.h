@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
@@ -21,11 +22,12 @@ class Http2RequestTable {
 
   // The session calls the following functions. The stream may be unknown.
 
-  void open(std::int32_t stream, HttpRequest request, bool header_too_large);
+  void open(std::int32_t stream, HttpRequest request, Http2Request::Head head);
   /// Returns false if there is no such request. Then the caller returns the window of these bytes.
   bool on_data(std::int32_t stream, std::string_view bytes);
   void on_remote_end(std::int32_t stream);
   void on_stream_close(std::int32_t stream);
+  std::optional<base::Duration> unanswered_for(std::int32_t stream) const;
   /// Calls those who wait for room, and lets requests go on that waited for room for their answers.
   void after_fill();
   /// The connection is being closed.

@@ -9,8 +9,6 @@
 
 #include <etcdpp/base/assert.h>
 
-#include "basics/ascii.h"
-
 namespace etcdpp::net {
 namespace {
 
@@ -44,12 +42,6 @@ std::size_t trailers(const Status& status, std::string& encoded, nghttp2_nv* to)
   encoded = percent_encode_message(status.message);
   to[1] = copied("grpc-message", encoded, false);
   return 2;
-}
-
-/// Whether a header describes an HTTP/1.1 connection. Clients refuse such headers (RFC 9113, 8.2.2).
-bool belongs_to_http1(std::string_view name) {
-  constexpr std::array<std::string_view, 5> kNames = {"connection", "keep-alive", "proxy-connection", "transfer-encoding", "upgrade"};
-  return std::ranges::any_of(kNames, [name](std::string_view known) { return equal_ignoring_case(known, name); });
 }
 
 std::string goaway_frame(std::int32_t last_stream, std::uint32_t code, std::string_view why) {
@@ -88,13 +80,13 @@ struct Http2Callbacks {
     return cost == 0 || s.count_control(cost) ? 0 : NGHTTP2_ERR_CALLBACK_FAILURE;
   }
 
-  /// The stream is refused, and its header is not processed.
-  static int refuse_stream(Http2Session& s, std::int32_t stream) {
+  /// The stream is reset, and the rest of its header is not processed.
+  static int refuse_stream(Http2Session& s, std::int32_t stream, std::uint32_t error_code = NGHTTP2_REFUSED_STREAM) {
     s.header_block_since_ = {};
     s.paused_ = false;
     // This counts the reset now and not when it is sent. Otherwise, a client that reads nothing would never be charged.
-    if (!s.count_reset()) return NGHTTP2_ERR_CALLBACK_FAILURE;
-    nghttp2_submit_rst_stream(s.session_, NGHTTP2_FLAG_NONE, stream, NGHTTP2_REFUSED_STREAM);
+    s.count_cancellation(base::Duration::zero());
+    nghttp2_submit_rst_stream(s.session_, NGHTTP2_FLAG_NONE, stream, error_code);
     return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
   }
 
@@ -102,9 +94,11 @@ struct Http2Callbacks {
     Http2Session& s = self(user);
     s.header_block_since_ = s.now();
     s.host_.check_at(s.header_block_since_ + kHeaderBlockTimeout);
-    if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
-    ++s.open_streams_;
     const std::int32_t stream = frame->hd.stream_id;
+    const bool trailers = frame->headers.cat != NGHTTP2_HCAT_REQUEST;
+    s.header_check_ = HeaderCheck(trailers);
+    if (trailers) return frame->hd.flags & NGHTTP2_FLAG_END_STREAM ? 0 : refuse_stream(s, stream, NGHTTP2_PROTOCOL_ERROR);
+    ++s.open_streams_;
     if (s.closing_ || s.open_calls_ >= s.limits_.max_calls_per_connection || s.thread_.open_calls() >= s.limits_.max_calls_per_thread ||
         !s.held_requests_.has_room()) {
       return refuse_stream(s, stream);
@@ -123,17 +117,19 @@ struct Http2Callbacks {
   static int on_header(nghttp2_session* session, const nghttp2_frame* frame, const std::uint8_t* name, std::size_t name_size,
                        const std::uint8_t* value, std::size_t value_size, std::uint8_t, void* user) {
     Http2Session& s = self(user);
+    const std::string_view name_text(reinterpret_cast<const char*>(name), name_size), value_text(reinterpret_cast<const char*>(value), value_size);
     s.decoded_ += name_size + value_size + 32;
+    if (!s.header_check_.allows(name_text, value_text)) return refuse_stream(s, frame->hd.stream_id, NGHTTP2_PROTOCOL_ERROR);
     s.paused_ = s.decoded_ >= kDecodedAtOnce;
     const int go_on = s.paused_ ? NGHTTP2_ERR_PAUSE : 0;
     if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) return go_on;  // a client's trailers have no meaning in gRPC
     Http2Call* call = call_of(session, frame->hd.stream_id);
     if (call == nullptr) return go_on;
-    call->add_header({reinterpret_cast<const char*>(name), name_size}, {reinterpret_cast<const char*>(value), value_size});
+    call->add_header(name_text, value_text);
     if (!s.held_requests_.has_room()) return refuse_stream(s, frame->hd.stream_id);
     // Above the limit, the bytes are only counted. A client that expands small frames to this size gets no more time.
     if (call->header_bytes() > 8 * s.limits_.max_header_list) {
-      s.last_words_ = goaway_frame(nghttp2_session_get_last_proc_stream_id(session), NGHTTP2_ENHANCE_YOUR_CALM, "header_list_too_large");
+      s.calm_down(Guard::kHeaderListTooLarge);
       return NGHTTP2_ERR_CALLBACK_FAILURE;
     }
     return go_on;
@@ -147,15 +143,27 @@ struct Http2Callbacks {
     }
   }
 
+  /// The client has reset a stream, which may have ended before. Returns false if that ends the connection.
+  static bool on_reset(nghttp2_session* session, std::int32_t stream, Http2Session& s) {
+    const Http2Call* call = call_of(session, stream);
+    if (call == nullptr || call->has_answered()) {
+      s.count_cancellation(s.requests_ ? s.requests_->unanswered_for(stream) : std::nullopt);
+      return true;
+    }
+    s.count_cancellation(s.now() - call->started_at());
+    return call->deadline() || call->started_at() != s.now() || s.count_useless_stream();
+  }
+
   static int on_frame_recv(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
     Http2Session& s = self(user);
     switch (frame->hd.type) {
       case NGHTTP2_HEADERS: {
         s.header_block_since_ = {};
         Http2Call* call = call_of(session, frame->hd.stream_id);
-        if (call != nullptr && frame->headers.cat == NGHTTP2_HCAT_REQUEST) call->on_headers_complete();
+        const bool ends = (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
+        if (call != nullptr && frame->headers.cat == NGHTTP2_HCAT_REQUEST) call->on_headers_complete(!ends);
         // The stream may have another owner now, see open_request().
-        if (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) on_remote_end(session, frame->hd.stream_id, s);
+        if (ends) on_remote_end(session, frame->hd.stream_id, s);
         break;
       }
       case NGHTTP2_DATA:
@@ -163,16 +171,12 @@ struct Http2Callbacks {
         break;
       case NGHTTP2_PING:
         if ((frame->hd.flags & NGHTTP2_FLAG_ACK) == 0) {
-          if (!s.floods_.allow_ping(s.now(), s.open_streams_)) s.calm_down("too_many_pings");
+          if (!s.floods_.allow_ping(s.now(), s.open_streams_)) s.calm_down(Guard::kTooManyPings);
         } else if (s.draining_ && std::memcmp(frame->ping.opaque_data, kDrainPing.data(), kDrainPing.size()) == 0) {
           s.finish_drain();
         }
         break;
-      case NGHTTP2_RST_STREAM: {
-        const Http2Call* call = call_of(session, frame->hd.stream_id);
-        const bool running = call != nullptr && (call->has_answered() || !FloodLimits::is_early_reset(s.now() - call->started_at()));
-        return running || s.count_reset() ? 0 : NGHTTP2_ERR_CALLBACK_FAILURE;
-      }
+      case NGHTTP2_RST_STREAM: return on_reset(session, frame->hd.stream_id, s) ? 0 : NGHTTP2_ERR_CALLBACK_FAILURE;
       default: break;
     }
     return 0;
@@ -182,6 +186,7 @@ struct Http2Callbacks {
                            void* user) {
     Http2Session& s = self(user);
     nghttp2_session_consume_connection(session, size);
+    s.floods_.on_request_data();
     if (Http2Call* call = call_of(session, stream)) {
       call->on_data(reinterpret_cast<const char*>(data), size);
     } else if (!s.requests_ || !s.requests_->on_data(stream, {reinterpret_cast<const char*>(data), size})) {
@@ -221,8 +226,12 @@ struct Http2Callbacks {
         // Streams that the client forces the server to reset cost as much as those that it resets itself.
         if (frame->rst_stream.error_code != NGHTTP2_NO_ERROR && frame->rst_stream.error_code != NGHTTP2_CANCEL &&
             frame->rst_stream.error_code != NGHTTP2_REFUSED_STREAM) {
-          s.count_reset();
+          s.count_cancellation(base::Duration::zero());
+          s.count_useless_stream();
         }
+        break;
+      case NGHTTP2_GOAWAY:
+        if (frame->goaway.error_code != NGHTTP2_NO_ERROR) s.host_.report_closing(Guard::kProtocolError);
         break;
       default: break;
     }
@@ -290,15 +299,20 @@ Http2Session::Http2Session(SessionHost& host, ThreadState& thread, const GrpcSer
       held_requests_(thread.held_requests(limits), limits.least_held_requests, limits.held_requests_per_connection),
       unread_answers_(thread.unread_answers(limits), 1, limits.unread_answers_per_connection),
       unread_streams_(thread.unread_streams(limits), 1, limits.unread_streams_per_thread), http_(http),
-      floods_(limits), last_read_(host.now()) {
+      floods_(limits, !server.methods().empty() && (limits.keepalive_rules_with_tls || !host.tls_peer())), last_read_(host.now()) {
   static nghttp2_session_callbacks* const callbacks = Http2Callbacks::make();
   nghttp2_option* option = nullptr;
   nghttp2_option_new(&option);
   nghttp2_option_set_no_auto_window_update(option, 1);
   nghttp2_option_set_no_closed_streams(option, 1);
+  nghttp2_option_set_no_http_messaging(option, 1);  // see HeaderCheck
 #ifdef ETCDPP_NGHTTP2_RESET_RATE
   // Our own limit decides, because it also counts the streams that the server resets.
   nghttp2_option_set_stream_reset_rate_limit(option, std::uint64_t{1} << 40, std::uint64_t{1} << 30);
+#endif
+#ifdef ETCDPP_NGHTTP2_GLITCH_RATE
+  // This limit would count the data that an honest client has sent for refused calls.
+  nghttp2_option_set_glitch_rate_limit(option, std::uint64_t{1} << 40, std::uint64_t{1} << 30);
 #endif
   nghttp2_mem memory = memory_of(thread.blocks());
   const int made = nghttp2_session_server_new3(&session_, callbacks, this, option, &memory);
@@ -350,6 +364,10 @@ void Http2Session::remove_call(Http2Call& call) {
 void Http2Session::on_read(std::string_view bytes) {
   if (fatal_ || closing_) return;
   last_read_ = host_.now();
+  if (!paused_ && floods_.must_wait(last_read_)) {
+    paused_ = true;
+    host_.check_at(next_read_at());
+  }
   if (paused_) {
     behind_.append(bytes);
   } else if (const std::string_view left = process(bytes); !left.empty()) {
@@ -363,16 +381,18 @@ std::string_view Http2Session::process(std::string_view bytes) {
   const ssize_t taken = nghttp2_session_mem_recv(session_, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
   if (taken >= 0) {
     bytes.remove_prefix(static_cast<std::size_t>(taken));
-    if (paused_) host_.check_at(host_.now());
+    paused_ = paused_ || floods_.must_wait(now());
+    if (paused_) host_.check_at(next_read_at());
     return bytes;
   }
   fatal_ = true;
-  if (last_words_.empty()) {
-    const bool flood = taken == NGHTTP2_ERR_FLOODED || closing_;
-    last_words_ = goaway_frame(nghttp2_session_get_last_proc_stream_id(session_), flood ? NGHTTP2_ENHANCE_YOUR_CALM : NGHTTP2_PROTOCOL_ERROR, complaint_);
-  }
+  const bool flood = taken == NGHTTP2_ERR_FLOODED || closing_;
+  host_.report_closing(flood ? Guard::kTooManyControlFrames : Guard::kProtocolError);
+  last_words_ = goaway_frame(nghttp2_session_get_last_proc_stream_id(session_), flood ? NGHTTP2_ENHANCE_YOUR_CALM : NGHTTP2_PROTOCOL_ERROR, complaint_);
   return {};
 }
+
+base::Instant Http2Session::next_read_at() const { return floods_.must_wait(now()) ? floods_.resume_at() : now(); }
 
 bool Http2Session::has_room_for_answer(Http2Call& call) {
   if (unread_answers_.has_room()) return true;
@@ -405,19 +425,27 @@ void Http2Session::widen_window(std::int32_t stream, std::size_t bytes) {
 
 bool Http2Session::count_control(double cost) {
   if (floods_.allow_control(now(), cost)) return true;
-  calm_down("too_many_control_frames");
+  calm_down(Guard::kTooManyControlFrames);
   return false;
 }
 
-bool Http2Session::count_reset() {
-  if (floods_.allow_reset(now())) return true;
-  calm_down("too_many_resets");
+bool Http2Session::count_useless_stream() {
+  if (floods_.allow_useless_stream(now())) return true;
+  calm_down(Guard::kTooManyResets);
   return false;
 }
 
-void Http2Session::calm_down(std::string_view why) {
+void Http2Session::count_cancellation(std::optional<base::Duration> unanswered_for) {
+  floods_.count_cancellation(now(), unanswered_for);
+  if (!floods_.must_wait(now())) return;
+  host_.report_slowing();
+  decoded_ = kDecodedAtOnce;  // if process() is running, it stops at the next header or data
+}
+
+void Http2Session::calm_down(Guard guard) {
   if (std::exchange(closing_, true)) return;
-  complaint_ = why;
+  host_.report_closing(guard);
+  const std::string_view why = complaint_ = name_of_guard(guard);
   nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(session_), NGHTTP2_ENHANCE_YOUR_CALM,
                         reinterpret_cast<const std::uint8_t*>(why.data()), why.size());
   host_.mark_dirty();
@@ -513,10 +541,10 @@ void Http2Session::reset(std::int32_t stream, std::uint32_t error_code) {
 
 // Requests that are not gRPC calls.
 
-void Http2Session::open_request(Http2Call& call, HttpRequest request, bool header_too_large) {
+void Http2Session::open_request(Http2Call& call, HttpRequest request, Http2Request::Head head) {
   nghttp2_session_set_stream_user_data(session_, call.stream_id(), nullptr);
   if (!requests_) requests_ = std::make_unique<Http2RequestTable>(*this, thread_, *http_);
-  requests_->open(call.stream_id(), std::move(request), header_too_large);
+  requests_->open(call.stream_id(), std::move(request), head);
 }
 
 void Http2Session::submit_continue(std::int32_t stream) {
@@ -583,18 +611,26 @@ void Http2Session::abort(CancelReason reason) {
 
 std::optional<base::Instant> Http2Session::check_time(base::Instant at) {
   auto next = base::Instant::max();
+  // While the server does not read, a silence is not the client's fault.
+  if (paused_ || thread_.io().reading_paused()) {
+    if (header_block_since_ != base::Instant()) header_block_since_ = at;
+    if (our_ping_at_ != base::Instant() && last_read_ <= our_ping_at_) our_ping_at_ = at;
+  }
   if (!fatal_ && !closing_ && paused_) {
-    const std::string bytes = std::exchange(behind_, {});
-    behind_ = process(bytes);
-    if (paused_) next = at;
+    if (!floods_.must_wait(at)) {
+      const std::string bytes = std::exchange(behind_, {});
+      last_read_ = at;
+      behind_ = process(bytes);
+    }
+    if (paused_) next = next_read_at();
   }
   if (fatal_ || closing_) return std::nullopt;
   if (header_block_since_ != base::Instant()) {
     if (header_block_since_ + kHeaderBlockTimeout <= at) {
-      calm_down("header_timeout");
+      calm_down(Guard::kHeaderTimeout);
       return std::nullopt;
     }
-    next = header_block_since_ + kHeaderBlockTimeout;
+    next = std::min(next, header_block_since_ + kHeaderBlockTimeout);
   }
   if (draining_ && !drain_finished_) {
     if (drain_at_ <= at) {
@@ -606,6 +642,7 @@ std::optional<base::Instant> Http2Session::check_time(base::Instant at) {
   if (our_ping_at_ != base::Instant() && last_read_ > our_ping_at_) our_ping_at_ = {};
   if (our_ping_at_ != base::Instant()) {
     if (our_ping_at_ + limits_.keepalive_timeout <= at) {
+      host_.report_closing(Guard::kKeepaliveTimeout);
       fatal_ = true;
       return std::nullopt;
     }

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include <etcdpp/net/limits.h>
 
 #include "flood_limits.h"
+#include "header_check.h"
 #include "loop/held_memory.h"
 #include "http2_call.h"
 #include "http2_request_table.h"
@@ -35,7 +37,7 @@ class Http2Session final : public Session {
   void after_fill() override;
   bool wants_read() const override { return !fatal_ && !paused_; }
   std::size_t unread_bytes() const override { return unread_answers_.used(); }
-  void give_up() override { calm_down("answers_not_read"); }
+  void give_up() override { calm_down(Guard::kAnswersNotRead); }
   bool over() const override;
   void drain() override;
   void abort(CancelReason reason) override;
@@ -69,6 +71,8 @@ class Http2Session final : public Session {
   void widen_window(std::int32_t stream, std::size_t bytes);
   /// Counts the decompressed size of a message, which costs as much as headers.
   void count_decoded(std::size_t bytes) { decoded_ += bytes; }
+  /// See FloodLimits::count_cancellation().
+  void count_cancellation(std::optional<base::Duration> unanswered_for);
   void queue_after_fill(CallRef call) { after_fill_.push_back(std::move(call)); }
   void add_call(Http2Call& call);
   void remove_call(Http2Call& call);
@@ -76,7 +80,7 @@ class Http2Session final : public Session {
   /// Whether the listener has handlers for requests that are not gRPC calls.
   bool serves_http() const { return http_ != nullptr; }
   /// The stream of `call` has such a request. The call is not used any more.
-  void open_request(Http2Call& call, HttpRequest request, bool header_too_large);
+  void open_request(Http2Call& call, HttpRequest request, Http2Request::Head head);
 
   // Requests that are not gRPC calls use the following functions, and some of those above.
 
@@ -91,12 +95,14 @@ class Http2Session final : public Session {
   /// Passes the bytes to nghttp2. If they cost too much for one turn, it returns the rest, which waits for the next
   /// turn.
   std::string_view process(std::string_view bytes);
+  /// When to go on after a pause.
+  base::Instant next_read_at() const;
   void answer_those_who_wait();
   /// Ends the connection with GOAWAY ENHANCE_YOUR_CALM.
-  void calm_down(std::string_view why);
-  /// These count a frame or a reset. They return false if there were too many, and the connection ends.
+  void calm_down(Guard guard);
+  /// These count a frame or a stream. They return false if there were too many, and the connection ends.
   bool count_control(double cost);
-  bool count_reset();
+  bool count_useless_stream();
   void finish_drain();
 
   SessionHost& host_;
@@ -109,7 +115,7 @@ class Http2Session final : public Session {
   std::string_view complaint_;    // the reason for ENHANCE_YOUR_CALM; a string literal
   std::string last_words_;        // frames that are written without nghttp2 after it has failed
 
-  bool paused_ = false;           // process() has done enough in this turn
+  bool paused_ = false;           // process() has done enough in this turn, or the client is slowed down
   std::string behind_;            // the rest of the bytes
   std::size_t decoded_ = 0;       // the decoded bytes of headers and compressed messages since the start of process()
 
@@ -133,6 +139,7 @@ class Http2Session final : public Session {
   base::Instant drain_at_{};
 
   FloodLimits floods_;
+  HeaderCheck header_check_;            // for the current header block
   base::Instant header_block_since_{};  // the start of an unfinished header block; zero if there is none
 
   // For the keep-alive pings of the server.

@@ -1,9 +1,11 @@
 #include "connection.h"
 
 #include <sys/epoll.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 
 #include <etcdpp/base/assert.h>
 
@@ -30,6 +32,13 @@ constexpr std::size_t kSlowSocketShare = 16 * 1024;
 constexpr std::size_t kMostPieces = 64;
 constexpr base::Duration kLingerTime = std::chrono::seconds(1);
 constexpr std::size_t kLingerBytes = 4 << 20;
+
+/// Whether the kernel has given up the connection, see set_tcp_options().
+bool has_timed_out(int fd) {
+  int error = 0;
+  socklen_t size = sizeof error;
+  return ::getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) == 0 && error == ETIMEDOUT;
+}
 
 }  // namespace
 
@@ -58,6 +67,29 @@ void Connection::check_at(base::Instant due) {
   if (!armed() || due < Timer::due()) thread_.io().arm(*this, due);
 }
 
+void Connection::report_closing(Guard guard) {
+  if (std::exchange(closing_reported_, true)) return;
+  count_closed_connection(guard);
+  const std::string reason(name_of_guard(guard));
+  const base::LogLevel level = guard == Guard::kIdleTimeout ? base::LogLevel::kInfo : base::LogLevel::kWarn;
+  if (!core_->logger.enabled(level)) return;
+  const auto dropped = core_->guard_log.admit(reason, now());
+  if (!dropped) return;
+  core_->logger.write(level, {}, "closed a connection",
+                      {{"reason", reason}, {"error", explanation_of(guard)}, {"address", core_->address}, {"remote-addr", peer_}, {"lines-dropped", *dropped}},
+                      std::source_location::current());
+}
+
+void Connection::report_slowing() {
+  if (std::exchange(slowing_reported_, true)) return;
+  count_slowed_connection();
+  const auto dropped = core_->guard_log.admit("slowed", now());
+  if (!dropped) return;
+  core_->logger.warn("slowed down a connection",
+                     {{"error", "thousands of its calls in a second end without an answer; give them longer deadlines, and pause between retries"},
+                      {"address", core_->address}, {"remote-addr", peer_}, {"lines-dropped", *dropped}});
+}
+
 void Connection::update_interest() {
   if (phase_ == Phase::kClosed) return;
   std::uint32_t wanted = 0;
@@ -78,6 +110,7 @@ void Connection::update_interest() {
 
 void Connection::on_ready(std::uint32_t events) {
   if (phase_ == Phase::kClosed) return;
+  if ((events & EPOLLERR) && has_timed_out(stream_->fd())) return close(Guard::kTcpTimeout);
   if (events & EPOLLOUT) {
     if (unsent() > 0 && !write_out({})) return update_interest();
     mark_dirty();
@@ -151,7 +184,7 @@ bool Connection::choose_session(std::string_view bytes) {
   } else if (!may_be_http2 && http != nullptr) {
     session_ = std::make_unique<Http1Session>(*this, thread_, *http, core_->limits);
   } else {
-    close(CancelReason::kDisconnected);
+    close(Guard::kWrongProtocol);
     return true;
   }
   if (core_->draining.load(std::memory_order_relaxed)) session_->drain();
@@ -246,7 +279,8 @@ void Connection::flush() {
 void Connection::give_up_if_unread() {
   const bool reads = std::exchange(progress_in_look_, 0) >= kLeastTaken;
   if (phase_ != Phase::kOpen || !session_ || reads || session_->unread_bytes() + unsent() < kLeastTaken) return;
-  if (unsent() > 0) return close(CancelReason::kDisconnected);
+  if (unsent() > 0) return close(Guard::kAnswersNotRead);
+  report_closing(Guard::kAnswersNotRead);
   session_->give_up();
   mark_dirty();
 }
@@ -278,14 +312,19 @@ void Connection::shut_down() {
 void Connection::on_timer() {
   const base::Instant at = now();
   if (phase_ == Phase::kLingering) return close(CancelReason::kDisconnected);
-  if (!session_) return close(CancelReason::kDisconnected);
+  if (!session_) return close(first_bytes_.empty() ? Guard::kIdleTimeout : Guard::kHeaderTimeout);
   if (unsent() > 0) {
     const base::Instant stalled = write_progress_at_ + core_->limits.write_timeout;
-    if (stalled <= at) return close(CancelReason::kDisconnected);
+    if (stalled <= at) return close(Guard::kWriteTimeout);
     check_at(stalled);
   }
   if (const auto next = session_->check_time(at)) check_at(*next);
   mark_dirty();
+}
+
+void Connection::close(Guard guard) {
+  report_closing(guard);
+  close(CancelReason::kDisconnected);
 }
 
 void Connection::close(CancelReason reason) {

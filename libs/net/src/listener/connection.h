@@ -52,6 +52,8 @@ class Connection final : public FdHandler, public SessionHost, private Timer {
   base::Instant now() const override { return thread_.io().now(); }
   std::string_view peer() const override { return peer_; }
   std::shared_ptr<const TlsPeer> tls_peer() const override { return tls_peer_; }
+  void report_closing(Guard guard) override;
+  void report_slowing() override;
   void on_timer() override;
 
   void read_some();
@@ -69,6 +71,7 @@ class Connection final : public FdHandler, public SessionHost, private Timer {
   void await_socket();
   void linger();
   void close(CancelReason reason);
+  void close(Guard guard);
 
   const std::shared_ptr<ListenerCore> core_;
   ThreadState& thread_;
@@ -92,6 +95,8 @@ class Connection final : public FdHandler, public SessionHost, private Timer {
   bool dirty_ = false;
   bool read_ended_ = false;
   bool reads_soon_ = false;
+  bool closing_reported_ = false;
+  bool slowing_reported_ = false;
 };
 
 }  // namespace etcdpp::net

@@ -47,6 +47,7 @@ class IncomingHandshakes::One final : public Handshake, private Timer {
   }
   void lose_place() {
     report("the client was slow in the handshake, while too many others waited for theirs");
+    count_closed_connection(Guard::kHandshakeTimeout);
     close();
   }
   void close() {
@@ -105,6 +106,7 @@ class IncomingHandshakes::One final : public Handshake, private Timer {
     report(address_check_             ? "the names in the client's certificate could not be looked up in time"
            : phase_ == Phase::kSilent ? "the client has not begun the handshake in time"
                                       : "the handshake has not ended in time");
+    count_closed_connection(Guard::kHandshakeTimeout);
     close();
   }
 

@@ -15,6 +15,7 @@
 #include <etcdpp/net/listener.h>
 
 #include "incoming_handshakes.h"
+#include "tls/failure_log.h"
 
 namespace etcdpp::net {
 
@@ -47,6 +48,7 @@ struct ListenerCore {
   std::atomic<bool> draining = false;
   std::atomic<bool> accept_waits = false;  // the listener accepts nothing until a connection ends
   std::function<void()> resume_accept;     // set before the start; can be called from any thread
+  FailureLog guard_log;                    // limits the lines about closed and slowed connections
 
   std::mutex mutex;  // guards no member; it is only needed to wait for connections_gone
   std::condition_variable connections_gone;

@@ -12,6 +12,7 @@
 #include <etcdpp/base/clock.h>
 #include <etcdpp/net/grpc_call.h>
 
+#include "guard.h"
 #include "out_buffer.h"
 
 namespace etcdpp::net {
@@ -65,6 +66,10 @@ class SessionHost {
   virtual std::string_view peer() const = 0;
   /// Null without TLS.
   virtual std::shared_ptr<const TlsPeer> tls_peer() const { return nullptr; }
+  /// The session ends for this reason. The first one is logged and counted.
+  virtual void report_closing(Guard /*guard*/) {}
+  /// The session reads more slowly, because its client cancels too many calls.
+  virtual void report_slowing() {}
 };
 
 }  // namespace etcdpp::net

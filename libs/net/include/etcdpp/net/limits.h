@@ -46,13 +46,19 @@ struct Limits {
   base::Duration keepalive_interval = std::chrono::hours(2);   // --grpc-keepalive-interval: silence before a ping
   base::Duration keepalive_timeout = std::chrono::seconds(20); // --grpc-keepalive-timeout: for its answer
   bool keepalive_without_stream = false;                       // whether clients may send pings without an open stream
+  bool keepalive_rules_with_tls = true;                        // if false, the pings of TLS clients only count as control frames
 
   // * Limits for floods. Events take tokens, which are refilled over time. If there are none left, the connection ends
   // with GOAWAY ENHANCE_YOUR_CALM.
-  std::uint32_t reset_burst = 2000;      // streams that the client resets, or forces the server to reset
+  std::uint32_t reset_burst = 2000;      // streams in a row that are malformed, or reset at once without deadline or request
   std::uint32_t resets_per_second = 500;
   std::uint32_t control_burst = 2000;    // PING, SETTINGS, PRIORITY, empty DATA
   std::uint32_t control_per_second = 500;
+
+  // * The limit for calls that end without an answer, because they are cancelled, refused or run into their deadline.
+  // Above it, the connection is read more slowly. A call counts less the longer it has waited.
+  std::uint32_t cancel_burst = 20'000;
+  std::uint32_t cancels_per_second = 10'000;
 
   // These limits concern requests that are not gRPC calls. For the header over HTTP/2, see max_header_list.
   std::size_t max_http1_header = 64 * 1024;
