@@ -48,6 +48,7 @@ etcdpp_add_long_test(tls_floods 1 [[tests/e2e/run tls_floods --seconds 12]])
 etcdpp_add_long_test(large_deletion 4 [[tests/e2e/run large_deletion --keys 4000000]])
 etcdpp_add_long_test(many_lists 6 [[tests/e2e/run many_lists --keys 300000 --clients 100 --seconds 45 --generator $BIN/put_generator --runs 5]])
 etcdpp_add_long_test(check_perf 2 [[tests/e2e/run checks --whole]])
+etcdpp_add_long_test(request_forms 6 [[tests/e2e/run request_forms --seed $RANDOM --mixtures 10000 --tls-share 1]])
 etcdpp_add_long_test(hostile_http_tls 1 [[tests/e2e/run hostile_http --tls]])
 
 # Backups and recovery
