@@ -136,6 +136,7 @@ void Gateway::answer(net::HttpExchangePtr exchange, const std::string& path) con
   auto headers = CallHeaders::read(exchange->request());
   if (!headers) return refuse(headers.error());
   if (headers->timeout() && *headers->timeout() <= kNoTime) return refuse({kDeadlineExceeded, "context deadline exceeded"});
+  if (waits_for_others(method->path)) exchange->close_at_end_of_input();
   net::HttpRequest request = exchange->take_request();
   GatewayCall::Parameters parameters{
       .server = server_, .method = *method, .types = types_of(method->path), .max_message = max_message_, .headers = *std::move(headers), .peer = std::move(request.peer),

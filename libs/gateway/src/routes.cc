@@ -61,4 +61,8 @@ constexpr Route kRoutes[] = {
 
 std::span<const Route> routes() { return kRoutes; }
 
+bool waits_for_others(std::string_view method) {
+  return method == "/v3lockpb.Lock/Lock" || method == "/v3electionpb.Election/Campaign" || method == "/v3electionpb.Election/Observe";
+}
+
 }  // namespace etcdpp::gateway

@@ -14,4 +14,7 @@ struct Route {
 /// All paths of etcd 3.7.
 std::span<const Route> routes();
 
+/// Whether a call of this method waits for other clients, for any length of time, before its response begins.
+bool waits_for_others(std::string_view method);
+
 }  // namespace etcdpp::gateway

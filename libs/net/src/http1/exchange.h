@@ -55,6 +55,7 @@ class Exchange final : public HttpExchange {
   void set_on_writable(std::size_t low_water, std::move_only_function<void()> callback) override;
   void set_on_closed(std::move_only_function<void()> callback) override { on_closed_ = std::move(callback); }
   bool closed() const override { return !open_; }
+  void close_at_end_of_input() override { closes_at_end_of_input_ = true; }
   bool switch_protocols(const HttpHeaders& headers, std::unique_ptr<HttpUpload> reader) override;
 
   // The sender calls the following functions.
@@ -65,6 +66,7 @@ class Exchange final : public HttpExchange {
   void forget_sender() { sender_ = nullptr; }
   /// Whether a part of the response has been sent.
   bool begun() const { return begun_; }
+  bool closes_at_end_of_input() const { return closes_at_end_of_input_; }
   /// The client has taken something. The callback for this may destroy the exchange.
   void check_writable();
 
@@ -81,6 +83,7 @@ class Exchange final : public HttpExchange {
   const bool head_only_;
   bool open_ = true;  // the request has not been answered, and the client is there
   bool begun_ = false;
+  bool closes_at_end_of_input_ = false;
   bool above_low_water_ = false;
   bool* destroyed_ = nullptr;  // during the callback of set_on_writable(); the destructor sets it
   std::size_t low_water_ = 0;

@@ -37,6 +37,7 @@ bool Http1Session::output_waits() const { return out_.size() > kAnswersAhead; }
 bool Http1Session::wants_read() const {
   if (closing_ || input_ended_ || waiting()) return false;
   if (uploading_ || switched_) return !upload_paused_;
+  if (exchange_ != nullptr && exchange_->closes_at_end_of_input()) return in_.size() < kReadForHeader;
   // While a request is being answered, one more read is allowed, to notice when the client leaves.
   return in_.empty() || (exchange_ == nullptr && !output_waits());
 }
@@ -64,7 +65,7 @@ void Http1Session::on_read(std::string_view bytes) {
 void Http1Session::on_eof() {
   input_ended_ = true;
   // This ends an upload or a streamed response, but a complete response is still sent.
-  if (exchange_ != nullptr && (uploading_ || exchange_->begun())) {
+  if (exchange_ != nullptr && (uploading_ || exchange_->begun() || exchange_->closes_at_end_of_input())) {
     closing_ = true;
     disconnect();
   }
@@ -295,6 +296,8 @@ void Http1Session::after_fill() {
   if (exchange_ != nullptr) exchange_->check_writable();
   if (exchange_ == nullptr) upload_.reset();  // it was answered before its end, perhaps by one of its own functions
   if ((exchange_ == nullptr || uploading_ || switched_) && !closing_) parse();
+  // The input may have ended while the request waited behind another one.
+  if (input_ended_ && exchange_ != nullptr && exchange_->closes_at_end_of_input()) on_eof();
   count_memory();
 }
 

@@ -27,6 +27,11 @@ struct HttpFixture : TestServer {
       std::lock_guard lock(mutex);
       held.push_back(std::move(exchange));
     });
+    http.handle("/wait", [this](HttpExchangePtr exchange) {
+      exchange->close_at_end_of_input();
+      std::lock_guard lock(mutex);
+      held.push_back(std::move(exchange));
+    });
     http.handle("/drop", [](HttpExchangePtr) {});
     http.handle("/stream", [](HttpExchangePtr exchange) {
       exchange->begin(200, {{"Content-Type", "text/plain"}});
@@ -116,6 +121,22 @@ TEST_CASE("http1: connections are kept, pipelined requests answered in order, cl
   }));
   server.in_thread(0, [&] { std::exchange(server.held, {})[0]->respond(HttpResponse::json(200, "{\"late\":1}")); });
   CHECK(body_of(half.receive_all(5000)) == "{\"late\":1}");
+}
+
+TEST_CASE("http1: a request that waits without a limit ends with the input of its client") {
+  std::string requests = "GET /wait HTTP/1.1\r\nHost: x\r\n\r\n";
+  SUBCASE("it is alone") {}
+  SUBCASE("an empty line follows it") { requests += "\r\n"; }
+  SUBCASE("it follows another one") { requests.insert(0, "GET /echo HTTP/1.1\r\nHost: x\r\n\r\n"); }
+  HttpFixture server;
+  TestSocket socket(server.port());
+  socket.send(requests);
+  socket.shutdown_write();
+  CHECK(eventually([&] {
+    bool closed = false;
+    server.in_thread(0, [&] { closed = !server.held.empty() && server.held[0]->closed(); });
+    return closed;
+  }));
 }
 
 TEST_CASE("http1: answers may come later and from elsewhere, or never be wanted") {

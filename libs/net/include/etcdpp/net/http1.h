@@ -91,6 +91,9 @@ class HttpExchange {
   /// `callback` runs once, in the thread of the executor, if the client disconnects before the response is complete.
   virtual void set_on_closed(std::move_only_function<void()> callback) = 0;
   virtual bool closed() const = 0;
+  /// An HTTP/1.x client that has closed its connection looks like one that has only ended its sending side, and that one
+  /// still gets its response. After this call, both count as disconnected. It is for requests that wait without a limit.
+  virtual void close_at_end_of_input() {}
   /// Answers with status 101 and these headers, and hands the connection over to another protocol. From the next turn on,
   /// `reader` gets all bytes of the client; its on_end() is never called. write() sends bytes as they are, and end() closes
   /// the connection. Only HTTP/1.1 can do this. Otherwise, nothing is sent, and the result is false.
