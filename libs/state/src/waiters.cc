@@ -47,7 +47,7 @@ std::vector<Waiter> Waiters::take_until(base::Instant Waiter::*field, base::Inst
   for (Shard& s : shards_) {
     std::lock_guard lock(s.mutex);
     for (auto it = s.by_id.begin(); it != s.by_id.end();) {
-      if (it->second.*field > time) {
+      if (it->second.*field > time || it->second.kept_until > time) {
         ++it;
         continue;
       }

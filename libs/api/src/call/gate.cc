@@ -65,7 +65,10 @@ void Gate::enter(const Route& route, net::CallRef call, std::string_view message
                                        call->executor().now()));
   const Need need = route.policy.need;
   Wait wait = kNoWait;
-  const Caller caller = need == Need::kNothing ? Caller() : resolve_now(*call, waited & kSignature ? nullptr : &wait);
+  Caller caller = need == Need::kNothing ? Caller() : resolve_now(*call, waited & kSignature ? nullptr : &wait);
+  if (route.policy.effect == Effect::kWrite) {
+    if (const auto* const local = dynamic_cast<const LocalCall*>(&*call)) caller.patience_ = local->origin().patience;
+  }
   const base::Result<> verdict = check(need, caller);
   if (!verdict && need == Need::kRootNow && caller.proof() != Caller::Proof::kBadToken) wait = kLeader;
   if (wait == kNoWait || (waited & wait) != 0) return pass(route, std::move(call), caller, message, verdict);

@@ -41,7 +41,7 @@ void Service::propose_then(net::CallRef call, const Caller& caller, RequestField
         if (!applied && applied.error().code == raft::Errc::kInboxFull) applied = base::Error(Errc::kTooManyRequests);
         then(*call, std::move(applied));
       },
-      home);
+      home, caller.patience());
 }
 
 bool Service::disks_take_puts(const Storage& storage) const {

@@ -18,8 +18,9 @@ constexpr std::uint64_t kMaxGap = 5000;
 constexpr std::uint64_t kMaxGapOfRevocations = 10'000;
 }  // namespace
 
-void Proposer::propose(auth::Identity sender, RequestField field, std::string_view request, Done<ResponseMessage> done, base::Executor& home) {
-  encode_and_submit(sender, field, request, std::move(done), home, 0, limits_.max_request_bytes);
+void Proposer::propose(auth::Identity sender, RequestField field, std::string_view request, Done<ResponseMessage> done, base::Executor& home,
+                       Patience patience) {
+  encode_and_submit(sender, field, request, std::move(done), home, 0, limits_.max_request_bytes, patience);
 }
 
 void Proposer::propose_own(raft::Term term, RequestField field, std::string_view request, Done<ResponseMessage> done, base::Executor& home) {
@@ -31,7 +32,7 @@ void Proposer::propose_own(raft::Term term, RequestField field, std::string_view
 }
 
 void Proposer::encode_and_submit(auth::Identity sender, RequestField field, std::string_view request, Done<ResponseMessage> done, base::Executor& home, raft::Term term,
-                                 std::size_t max_bytes) {
+                                 std::size_t max_bytes, Patience patience) {
   const std::uint64_t committed = member_.committed.load(std::memory_order_acquire);
   const std::uint64_t applied = member_.applied.load(std::memory_order_acquire);
   const bool urgent = limits_.priority_request && field == RequestField::kLeaseRevoke;
@@ -39,7 +40,7 @@ void Proposer::encode_and_submit(auth::Identity sender, RequestField field, std:
   const std::uint64_t id = ids_.next();
   base::SharedBytes payload = encode_request(field, request, {id, sender.user, sender.revision});
   if (payload.size() > max_bytes) return done(base::Error(Errc::kRequestTooLarge));
-  submit(id, raft::EntryType::kNormal, std::move(payload), std::move(done), home, term);
+  submit(id, raft::EntryType::kNormal, std::move(payload), std::move(done), home, term, patience);
 }
 
 void Proposer::propose_conf_change(raft::ConfChange change, Done<ResponseMessage> done, base::Executor& home) {
@@ -48,11 +49,12 @@ void Proposer::propose_conf_change(raft::ConfChange change, Done<ResponseMessage
 }
 
 void Proposer::submit(std::uint64_t id, raft::EntryType type, base::SharedBytes payload, Done<ResponseMessage> done,
-                      base::Executor& home, raft::Term only_in_term) {
+                      base::Executor& home, raft::Term only_in_term, Patience patience) {
   if (const RoomFacts room = member_.room; room.stalled() || room.stands_still)
     return done(base::Error(room.stands_still ? Errc::kDisksFull : Errc::kDiskFull));
   const base::Instant now = clock_.now();
-  waiters_.add(id, {std::move(done), &home, now + limits_.request_timeout, now, payload.size()});
+  const base::Instant kept_until = patience == Patience{} ? base::Instant{} : now + patience;
+  waiters_.add(id, {std::move(done), &home, now + limits_.request_timeout, now, payload.size(), kept_until});
   const auto ticks = static_cast<std::uint32_t>(limits_.request_timeout / limits_.tick);
   if (raft_.propose(id, type, std::move(payload), ticks, only_in_term)) return;
   if (auto waiter = waiters_.take(id)) waiter->done(raft_.stopping() ? base::Error(Errc::kStopped) : base::Error(raft::Errc::kInboxFull));

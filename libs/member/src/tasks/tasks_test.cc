@@ -131,9 +131,13 @@ TEST_CASE_FIXTURE(VersionBench, "version monitor: a follower asks nobody, and it
 }
 
 struct TimeoutBench : TaskBench {
-  void propose_for_client(std::uint64_t id) {
+  void propose_for_client(std::uint64_t id, base::Instant kept_until = {}) {
     const auto note = [this, id](const base::Result<ResponseMessage>& result) { ended[id] = result.error().code; };
-    waiters.add(id, {.done = note, .home = &tasks, .deadline = clock.now() + 7s, .proposed_at = clock.now()});
+    waiters.add(id, {.done = note,
+                     .home = &tasks,
+                     .deadline = clock.now() + 7s,
+                     .proposed_at = clock.now(),
+                     .kept_until = kept_until});
   }
   void lose_leader() { member.leader_lost_at = clock.now().time_since_epoch().count(); }
   void deliver() {
@@ -195,6 +199,20 @@ TEST_CASE_FIXTURE(TimeoutBench, "proposal timeouts: a new term ends only what wa
   }
   deliver();
   CHECK(ended == std::map<std::uint64_t, std::error_code>{{1, Errc::kTimeoutLeaderLost}});
+}
+
+TEST_CASE_FIXTURE(TimeoutBench, "proposal timeouts: a patient sender outlasts the time limit and the leader") {
+  propose_for_client(1, clock.now() + 60s);
+  pass(1ms);
+  lose_leader();
+  timeouts.answer_lost_proposals();
+  pass(1s);
+  timeouts.tick(clock.now() + 8s);
+  deliver();
+  CHECK(ended.empty());
+  timeouts.tick(clock.now() + 60s);
+  deliver();
+  CHECK(ended.contains(1));
 }
 
 TEST_CASE_FIXTURE(TaskBench,

@@ -41,6 +41,8 @@ struct Waiter {
   base::Instant proposed_at{};
   /// The size of the proposal.
   std::size_t bytes = 0;
+  /// Until this time, neither the deadline nor the loss of a leader ends the wait (see Proposer::Patience).
+  base::Instant kept_until{};
 };
 
 /// Knows who must be answered when the entry with a request id has been applied (hop 13 of a Put).

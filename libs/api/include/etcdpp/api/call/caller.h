@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <etcdpp/auth/state.h>
+#include <etcdpp/base/clock.h>
 #include <etcdpp/net/grpc_call.h>
 
 namespace etcdpp::server {
@@ -40,6 +41,8 @@ class Caller {
   /// The same user, for requests that the member makes for it later (LocalClient). They are judged by the rights that
   /// the user has then, even if its token has expired meanwhile. Use it only after a request of this caller has passed.
   Caller lasting() const { return known() ? Caller(Proof::kEarlierCall, user_, revision_) : *this; }
+  /// That of the Origin, for a write of a LocalClient. Otherwise it is zero.
+  base::Duration patience() const { return patience_; }
 
  private:
   friend class Gate;
@@ -49,6 +52,7 @@ class Caller {
 
   std::string user_;
   std::uint64_t revision_ = 0;
+  base::Duration patience_{};
   Proof proof_ = Proof::kNone;
 };
 
@@ -62,6 +66,7 @@ struct Origin {
   Caller caller;
   std::string address;
   net::TlsPeer tls;
+  base::Duration patience{};  ///< See Proposer::Patience.
 };
 
 }  // namespace etcdpp::server

@@ -31,10 +31,15 @@ class Proposer {
   Proposer(RaftLoop& raft, Waiters& waiters, RequestIdGenerator& ids, MemberState& member, const base::Clock& clock, Limits limits)
       : raft_(raft), waiters_(waiters), ids_(ids), member_(member), clock_(clock), limits_(limits) {}
 
+  /// A proposal may be applied after its time limit, or after its leader was given up. A sender that must hear of that
+  /// waits for this long instead, even if the proposal is lost. The proposal itself has the usual time limit.
+  using Patience = base::Duration;
+
   /// `request` is the encoded field `field` of an InternalRaftRequest. `done` gets the answer after the request was
   /// applied, or an error. kInboxFull means that nothing happened, and that you can try again later. Apply judges
   /// the request by the rights of `sender`, which is empty for a client without a user.
-  void propose(auth::Identity sender, RequestField field, std::string_view request, Done<ResponseMessage> done, base::Executor& home);
+  void propose(auth::Identity sender, RequestField field, std::string_view request, Done<ResponseMessage> done, base::Executor& home,
+               Patience patience = {});
   /// The same for proposals of the member itself. --max-request-bytes does not apply to them, because a small value
   /// would prevent the member from ever serving clients. If `term` is not 0, the proposal is refused unless this member
   /// is the leader in that term when raft takes it.
@@ -54,9 +59,9 @@ class Proposer {
 
  private:
   void encode_and_submit(auth::Identity sender, RequestField field, std::string_view request, Done<ResponseMessage> done, base::Executor& home, raft::Term term,
-                         std::size_t max_bytes);
+                         std::size_t max_bytes, Patience patience = {});
   void submit(std::uint64_t id, raft::EntryType type, base::SharedBytes payload, Done<ResponseMessage> done, base::Executor& home,
-              raft::Term only_in_term = 0);
+              raft::Term only_in_term = 0, Patience patience = {});
 
   RaftLoop& raft_;
   Waiters& waiters_;
