@@ -19,6 +19,15 @@ pb::TxnRequest txn_if_created_at(const LockQueue::Place& place) {
   return txn;
 }
 
+/// A key that has been deleted and created again has a later revision, so this also proves the place.
+pb::Compare last_write_is(const LockQueue::Place& place, std::int64_t revision) {
+  pb::Compare compare;
+  compare.set_target(pb::Compare::MOD);
+  compare.set_key(place.key);
+  compare.set_mod_revision(revision);
+  return compare;
+}
+
 /// The first key that one of the last operations of a transaction has read. 1 means the last one.
 const mvccpb::KeyValue* key_read_by(const pb::TxnResponse& answer, int from_end) {
   if (answer.responses_size() < from_end) return nullptr;
@@ -86,6 +95,24 @@ const mvccpb::KeyValue& LockQueue::own(const pb::TxnResponse& look) {
 pb::TxnRequest LockQueue::rewrite(const Place& place, std::int64_t lease, std::string_view value) const {
   pb::TxnRequest txn = proclaim(place, lease, value);
   txn.mutable_success()->MergeFrom(look(place).success());
+  return txn;
+}
+
+pb::TxnRequest LockQueue::rewrite_unchanged(const Place& place, std::int64_t written_at, std::int64_t lease,
+                                            std::optional<std::string_view> value) const {
+  pb::TxnRequest txn = rewrite(place, lease, value.value_or(""));
+  *txn.mutable_compare(0) = last_write_is(place, written_at);
+  txn.mutable_success(0)->mutable_request_put()->set_ignore_value(!value);
+  return txn;
+}
+
+pb::TxnRequest LockQueue::withdraw(const Place& place, std::int64_t written_at,
+                                   const std::optional<Place>& behind) const {
+  pb::TxnRequest txn = leave(place);
+  *txn.mutable_compare(0) = last_write_is(place, written_at);
+  if (behind) *txn.add_compare() = txn_if_created_at(*behind).compare(0);
+  *txn.mutable_failure() = look(place).success();
+  txn.mutable_failure(0)->mutable_request_range()->set_keys_only(false);
   return txn;
 }
 

@@ -27,6 +27,8 @@ func TestLockAndElectionServices(t *testing.T) {
 		{"election: campaign, proclaim, leader, observe, resign", electionService},
 		{"a dead candidate never wins", deadCandidate},
 		{"a cancelled call does not end another one with its lease", sharedLease},
+		{"a waiter whose key is deleted does not come back", deletedWaiter},
+		{"a candidate that has proclaimed keeps its value, and leaves when it is cancelled", proclaimingWaiters},
 		{"waiters are bounded", boundedWaiters},
 		{"an observer that does not read gets the last value", slowObserver},
 		{"the caller's rights count, also after its token has ended", locksWithUsers},
@@ -233,6 +235,69 @@ func sharedLease(f *fixture) {
 	f.noError(f.unlock(held.Key))
 	f.noError(<-second)
 	equal(f, "keys of the holder", f.get(name).Count, 1)
+}
+
+func deletedWaiter(f *fixture) {
+	held, lease := f.mustLock(f.longLease()), f.longLease()
+	waiter := f.lockLater(f.ctx, lease)
+	key := f.key(fmt.Sprintf("l/%x", lease))
+	_, err := f.client.Put(f.ctx, key, "", clientv3.WithIgnoreLease()) // as a second call does
+	f.noError(err)
+	f.noError(f.unlock([]byte(key)))
+	f.noError(f.unlock(held.Key))
+	f.wantStatus(<-waiter, codes.Unknown, "mutex: session is expired")
+	equal(f, "keys", f.all().Count, 0)
+}
+
+func proclaimingWaiters(f *fixture) {
+	election, name := electionpb.NewElectionClient(f.conn), []byte(f.key("l"))
+	stand := func(ctx context.Context, lease int64, value string) <-chan error {
+		ended := make(chan error, 1)
+		go func() {
+			_, err := election.Campaign(ctx, &electionpb.CampaignRequest{Name: name, Lease: lease, Value: []byte(value)})
+			ended <- err
+		}()
+		f.await("the key has the value "+value, func() bool {
+			found := f.get(fmt.Sprintf("l/%x", lease)).Kvs
+			return len(found) == 1 && string(found[0].Value) == value
+		})
+		return ended
+	}
+	proclaim := func(lease int64, values ...string) (revision int64) {
+		kv := f.get(fmt.Sprintf("l/%x", lease)).Kvs[0]
+		for _, value := range values {
+			answer, err := election.Proclaim(f.ctx, &electionpb.ProclaimRequest{Value: []byte(value),
+				Leader: &electionpb.LeaderKey{Name: name, Key: kv.Key, Rev: kv.CreateRevision, Lease: lease}})
+			f.noError(err)
+			revision = answer.Header.Revision
+		}
+		return revision
+	}
+	held := f.mustLock(f.longLease())
+	for _, compacts := range []bool{false, true} {
+		ctx, cancel := context.WithCancel(f.ctx)
+		lease := f.longLease()
+		stand(ctx, lease, "a")
+		if revision := proclaim(lease, "b", "a", "c"); compacts {
+			_, err := f.client.Compact(f.ctx, revision)
+			f.noError(err)
+		}
+		cancel()
+		f.awaitKeys(1)
+	}
+	lease := f.longLease()
+	ctx, cancel := context.WithCancel(f.ctx)
+	defer cancel()
+	stand(ctx, lease, "first")
+	winner := stand(f.ctx, lease, "old")
+	if os.Getenv("ETCD") != "1" { // In etcd, a cancelled call deletes the key of the other one.
+		f.await("the second call claims the key", func() bool { return f.get(fmt.Sprintf("l/%x", lease)).Kvs[0].Version == 3 })
+		cancel()
+	}
+	proclaim(lease, "new")
+	f.noError(f.unlock(held.Key))
+	f.noError(<-winner)
+	equal(f, "the winner's value", string(f.all().Kvs[0].Value), "new")
 }
 
 func boundedWaiters(f *fixture) {

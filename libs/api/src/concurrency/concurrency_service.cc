@@ -40,7 +40,7 @@ ConcurrencyService::ConcurrencyService(const Basics& basics, const Cluster& clus
     : Service(basics, cluster, gate),
       client_(server, kLongestLocalAnswer),
       winners_(std::make_unique<Winners>()),
-      errands_(std::make_unique<Errands>(client_, basics.config.request_timeout())) {}
+      errands_(std::make_unique<Errands>(client_, cluster.state(), basics.config.request_timeout())) {}
 
 ConcurrencyService::~ConcurrencyService() = default;
 

@@ -5,60 +5,66 @@
 #include <v3electionpb/v3election.pb.h>
 #include <v3lockpb/v3lock.pb.h>
 
-#include <etcdpp/lease/errc.h>
-
 #include <etcdpp/api/call/status_map.h>
+
+#include "withdrawal.h"
 
 namespace etcdpp::server {
 
 using proto::LockQueue;
 
 Contender::Contender(Errands& errands, net::CallRef call, const Caller& caller, Winners& winners, Wish wish)
-    : Errand(errands, std::move(call), caller),
-      winners_(winners),
-      wish_(std::move(wish)),
-      queue_(wish_.name),
-      value_(wish_.proposal.value_or("")) {}
-
-void Contender::on_cancelled() {
-  if (waiting_) withdraw();  // Otherwise, the answer of the transaction leads there.
-}
+    : Errand(errands, std::move(call), caller), winners_(winners), wish_(std::move(wish)), queue_(wish_.name) {}
 
 void Contender::join() {
-  written_at_ = 0;
-  shared_ = false;
-  send(queue_.join(wish_.lease, value_), [this](const Answer& answer) { on_joined(answer); });
+  const auto on_unheard = [this](const etcdserverpb::TxnResponse& answer) {
+    const std::int64_t now = answer.header().revision();
+    if (answer.succeeded()) withdraw({.key = queue_.key_of(wish_.lease), .revision = now}, now);
+  };
+  send(
+      queue_.join(wish_.lease, wish_.proposal.value_or("")), [this](const Answer& answer) { on_joined(answer); },
+      on_unheard);
 }
 
 void Contender::on_joined(const Answer& answer) {
-  if (!answer) {
-    const bool had_key = place_.revision != 0;
-    const bool expired = status_of(answer.error()).message == status_of(lease::Errc::kNotFound).message;
-    return fail(had_key && expired ? loss_of_key() : answer.error());
-  }
+  if (!answer) return fail(answer.error());
   const auto [own, first] = queue_.joined(wish_.lease, *answer);
   place_ = {.key = own.key(), .revision = own.create_revision()};
   header_of_joining_ = answer->header();
   if (answer->succeeded()) {
     written_at_ = own.mod_revision();
-    if (!call()) return withdraw();
     return first ? win(answer->header()) : look();
   }
-  if (!call() && !has_repeated()) return end();  // The key is that of another call.
-  if (!wish_.proposal) value_ = own.value();
-  if (first && own.value() == value_ && winners_.contains(place_.revision)) return win(answer->header());
-  rewrite();
+  if (!wish_.proposal || own.value() == *wish_.proposal) proposed_to_ = place_.revision;
+  if (proposed_to_ != place_.revision) return propose(own.mod_revision());
+  if (first && winners_.contains(place_.revision)) return win(answer->header());
+  claim(own.mod_revision());
 }
 
-void Contender::rewrite() {
-  send(queue_.rewrite(place_, wish_.lease, value_), [this](const Answer& answer) {
-    shared_ = answer && !answer->succeeded();
-    if (answer && answer->succeeded()) {
-      written_at_ = answer->header().revision();
-      if (!LockQueue::ahead(*answer)) return win(answer->header());
-    }
+void Contender::propose(std::int64_t found_at) {
+  const auto on_answer = [this](const Answer& answer) {
+    if (!answer) return fail(answer.error());
+    if (!answer->succeeded()) return join();
+    proposed_to_ = place_.revision;
+    // To the Withdrawal of an earlier call, a new value is a Proclaim and no claim.
+    LockQueue::ahead(*answer) ? claim(answer->header().revision()) : win(answer->header());
+  };
+  // A late write leaves nothing to withdraw. But unless each attempt is heard, the value could be written twice.
+  const auto on_unheard = [](const etcdserverpb::TxnResponse&) {};
+  send(queue_.rewrite_unchanged(place_, found_at, wish_.lease, wish_.proposal), on_answer, on_unheard);
+}
+
+void Contender::claim(std::int64_t found_at) {
+  const auto on_answer = [this](const Answer& answer) {
+    if (!answer) return fail(answer.error());
+    if (!answer->succeeded()) return written_at_ == 0 ? join() : look();
+    written_at_ = answer->header().revision();
     on_looked(answer);
-  });
+  };
+  const auto on_unheard = [this, place = place_](const etcdserverpb::TxnResponse& answer) {
+    if (answer.succeeded() && LockQueue::ahead(answer)) withdraw(place, answer.header().revision());
+  };
+  send(queue_.rewrite_unchanged(place_, found_at, wish_.lease, std::nullopt), on_answer, on_unheard);
 }
 
 void Contender::look() {
@@ -69,29 +75,23 @@ void Contender::look() {
 void Contender::on_looked(const Answer& answer) {
   if (!answer) return fail(answer.error());
   if (!answer->succeeded()) {
-    if (shared_ && call()) return join();
-    refuse(loss_of_key());
+    refuse(
+        error_of({net::StatusCode::kUnknown, wish_.proposal ? "election: not leader" : "mutex: session is expired"}));
     return end();
   }
-  if (!call()) return withdraw();
-  shared_ = LockQueue::own(*answer).mod_revision() != written_at_;
   if (const mvccpb::KeyValue* const ahead = LockQueue::ahead(*answer))
     return wait_behind(ahead->key(), answer->header().revision());
-  return shared_ ? rewrite() : win(answer->header());
+  const std::int64_t last_write = LockQueue::own(*answer).mod_revision();
+  last_write == written_at_ ? win(answer->header()) : claim(last_write);
 }
 
 void Contender::wait_behind(const std::string& key, std::int64_t after) {
-  waiting_ = true;
-  const auto on_events = [this](const etcdserverpb::WatchResponse& response) {
-    for (const mvccpb::Event& event : response.events()) shared_ = shared_ || event.type() == mvccpb::Event::PUT;
-    look();
-  };
+  const auto on_events = [this](const etcdserverpb::WatchResponse&) { look(); };
   ahead_ = watch(LockQueue::deletion(key, after), on_events, [this] { look(); });
-  own_ = watch(LockQueue::changes(place_.key, after), on_events, [this] { look(); });
+  own_ = watch(LockQueue::deletion(place_.key, after), on_events, [this] { look(); });
 }
 
 void Contender::stop_waiting() {
-  waiting_ = false;
   ahead_ = {};
   own_ = {};
 }
@@ -118,22 +118,17 @@ void Contender::win(const etcdserverpb::ResponseHeader& header) {
 
 void Contender::fail(const base::Error& error) {
   refuse(error);
-  withdraw();
+  leave();
 }
 
-void Contender::withdraw() {
+void Contender::leave() {
   stop_waiting();
-  if (written_at_ == 0) return end();
-  etcdserverpb::TxnRequest request = LockQueue::leave(place_);
-  etcdserverpb::Compare& unchanged = *request.mutable_compare(0);
-  unchanged.set_target(etcdserverpb::Compare::MOD);
-  unchanged.set_mod_revision(written_at_);
-  // If this fails too, the key ends with its lease.
-  send(std::move(request), [this](const Answer&) { end(); });
+  if (written_at_ != 0) withdraw(place_, written_at_);
+  end();
 }
 
-base::Error Contender::loss_of_key() const {
-  return error_of({net::StatusCode::kUnknown, wish_.proposal ? "election: not leader" : "mutex: session is expired"});
+void Contender::withdraw(LockQueue::Place place, std::int64_t written_at) {
+  launch(std::make_shared<Withdrawal>(*this, queue_, std::move(place), written_at, wish_.proposal.value_or("")));
 }
 
 }  // namespace etcdpp::server

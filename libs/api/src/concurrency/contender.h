@@ -29,12 +29,17 @@ class Winners {
 
 /// A call of Lock or Campaign: it joins a proto::LockQueue, and is answered when its key is the first.
 ///
-/// A call that ends before that deletes its key. Its client may already have asked again with the same lease, which
+/// A call that ends before that leaves a Withdrawal. Its client may already have asked again with the same lease, which
 /// means the same key, and at any member. Two rules keep the late deletion from taking a lock away from that second
 /// call:
 /// 1. A call wins only if the last write of the key was its own, or if the key is among the Winners. So a call that
-///    finds the key writes it again.
-/// 2. A call deletes the key only if the last write was its own, and never if it has found the key at the head.
+///    finds the key claims it: it writes the key again, with the value that it has.
+/// 2. A call withdraws only the key that it has created, or that it has claimed behind another one.
+///
+/// A member cannot know whether the client still listens, and may have been frozen for any time. Two more rules keep
+/// such a call from undoing what its client has done since:
+/// 3. Once a call has created or claimed its key, it writes no value and creates no key.
+/// 4. An existing key is written only if it is unchanged since the call has read it.
 class Contender final : public Errand {
  public:
   struct Wish {
@@ -45,32 +50,30 @@ class Contender final : public Errand {
   Contender(Errands& errands, net::CallRef call, const Caller& caller, Winners& winners, Wish wish);
 
  private:
-  using Answer = base::Result<etcdserverpb::TxnResponse>;
-
   void begin() override { join(); }
-  void on_cancelled() override;
+  void on_cancelled() override { leave(); }
 
   void join();
   void on_joined(const Answer& answer);
-  void rewrite();
+  /// These two get the revision of the key's last write.
+  void propose(std::int64_t found_at);
+  void claim(std::int64_t found_at);
   void look();
   void on_looked(const Answer& answer);
   void wait_behind(const std::string& key, std::int64_t after);
   void stop_waiting();
   void win(const etcdserverpb::ResponseHeader& header);
   void fail(const base::Error& error);
-  void withdraw();
-  base::Error loss_of_key() const;
+  void leave();
+  void withdraw(proto::LockQueue::Place place, std::int64_t written_at);
 
   Winners& winners_;
   const Wish wish_;
   const proto::LockQueue queue_;
-  std::string value_;
   proto::LockQueue::Place place_;
   etcdserverpb::ResponseHeader header_of_joining_;
-  std::int64_t written_at_ = 0;  // the revision of this call's last write of the key
-  bool shared_ = false;          // another call has written the key since, and may delete it
-  bool waiting_ = false;         // for the two watches, and not for an answer
+  std::int64_t proposed_to_ = 0;  // the revision of the place that has had the proposal as its value
+  std::int64_t written_at_ = 0;   // when this call has created or claimed the key
   LocalWatch ahead_;
   LocalWatch own_;
 };

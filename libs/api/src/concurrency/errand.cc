@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <etcdpp/auth/errc.h>
+#include <etcdpp/raft/errc.h>
 #include <etcdpp/state/errc.h>
 
 #include <etcdpp/api/call/status_map.h>
@@ -29,34 +30,77 @@ Errand::Errand(Errands& errands, net::CallRef call, const Caller& caller)
       origin_(Origin::of(*call, caller)),
       call_(std::move(call)) {}
 
-void Errand::send(etcdserverpb::TxnRequest request, Done<etcdserverpb::TxnResponse> then) {
+Errand::Errand(After after)
+    : errands_(after.parent.errands_),
+      thread_(after.parent.thread_),
+      origin_(after.parent.origin_),
+      share_(after.parent.share_) {}
+
+void Errand::launch(const std::shared_ptr<Errand>& successor) {
+  errands_.add(successor);
+  successor->begin();
+}
+
+void Errand::send(etcdserverpb::TxnRequest request, Done<etcdserverpb::TxnResponse> then, Unheard unheard) {
   cancel();
   request_ = std::move(request);
   then_ = std::move(then);
+  unheard_ = std::move(unheard);
   sent_at_ = thread_.now();
   attempt();
 }
 
 void Errand::attempt() {
-  errands_.client_.txn(origin_, request_, thread_, while_alive([this](base::Result<etcdserverpb::TxnResponse> answer) {
-                         const base::Duration waited = thread_.now() - sent_at_;
-                         if (!answer && may_pass(answer.error()) && waited < kErrandPatience) {
-                           has_repeated_ = true;
-                           if (waited >= errands_.request_timeout_) refuse(answer.error());
-                           return after_pause([this] { attempt(); });
-                         }
-                         // The token has been accepted. It may expire while the call waits.
-                         if (answer) origin_.caller = origin_.caller.lasting();
-                         request_ = {};
-                         std::exchange(then_, nullptr)(std::move(answer));
-                       }));
+  origin_.patience = unheard_ ? kErrandPatience : base::Duration{};
+  if (unheard_) {
+    ++awaited_;
+    term_of_attempt_ = errands_.member_.term;
+    after_pause([this] { check_attempt(); });
+  }
+  errands_.client_.txn(origin_, request_, thread_,
+                       [weak = weak_from_this(), transaction = concluded_, unheard = unheard_](Answer answer) {
+                         if (const auto self = weak.lock()) self->on_answer(transaction, std::move(answer), unheard);
+                       });
+}
+
+void Errand::on_answer(std::uint64_t transaction, Answer answer, const Unheard& unheard) {
+  if (unheard) --awaited_;
+  // The token has been accepted. It may expire while the call waits.
+  if (answer) origin_.caller = origin_.caller.lasting();
+  if (ended_ || transaction != concluded_) {
+    if (answer && unheard) unheard(*answer);
+    if (ended_) end();
+  } else if (!answer && may_pass(answer.error()) && has_time()) {
+    after_pause([this] { attempt(); });
+  } else {
+    conclude(std::move(answer));
+  }
+}
+
+void Errand::check_attempt() {
+  if (!has_time()) return conclude(base::Error(Errc::kTimeout));
+  if (errands_.member_.term != term_of_attempt_) return attempt();
+  after_pause([this] { check_attempt(); });
+}
+
+bool Errand::has_time() const {
+  return thread_.now() - sent_at_ < (call_ ? errands_.request_timeout_ : kErrandPatience);
+}
+
+void Errand::conclude(Answer answer) {
+  cancel();
+  ++concluded_;
+  request_ = {};
+  std::exchange(then_, nullptr)(std::move(answer));
 }
 
 bool Errand::may_pass(const base::Error& error) const {
   const net::Status status = status_of(error);
   const auto is = [&status](const base::Error& other) { return status.message == status_of(other).message; };
   if (is(auth::Errc::kOldRevision)) return origin_.caller.proof() == Caller::Proof::kEarlierCall;
-  return is(Errc::kTooManyRequests) || (status.code == net::StatusCode::kUnavailable && !is(Errc::kStopped));
+  if (status.code == net::StatusCode::kUnavailable) return !is(Errc::kStopped);
+  // A proposal has waited in vain for a leader, or its leader is handing over.
+  return is(Errc::kContextDeadline) || is(raft::Errc::kProposalDropped) || is(Errc::kTooManyRequests);
 }
 
 LocalWatch Errand::watch(const etcdserverpb::WatchCreateRequest& request,
@@ -91,22 +135,25 @@ void Errand::refuse(const base::Error& error) {
 void Errand::end() {
   ended_ = true;
   cancel();
-  errands_.remove(*this);
+  if (awaited_ == 0) errands_.remove(*this);
 }
 
 void Errands::start(const std::shared_ptr<Errand>& errand, std::size_t request_bytes) {
   if (errand->call_->done()) return;
-  errand->share_ = budget_.take(kBytesOfEach + kCopiesOfRequest * request_bytes);
-  if (!errand->share_) return errand->refuse(Errc::kTooManyRequests);
-  {
-    const std::lock_guard lock(mutex_);
-    running_.emplace(errand.get(), errand);
-  }
+  ByteBudget::Share share = budget_.take(kBytesOfEach + kCopiesOfRequest * request_bytes);
+  if (!share) return errand->refuse(Errc::kTooManyRequests);
+  errand->share_ = std::make_shared<ByteBudget::Share>(std::move(share));
+  add(errand);
   errand->call_->set_on_cancelled(errand->while_alive([&cancelled = *errand](net::CancelReason) {
     const net::CallRef released = std::move(cancelled.call_);
     cancelled.on_cancelled();
   }));
   errand->begin();
+}
+
+void Errands::add(const std::shared_ptr<Errand>& errand) {
+  const std::lock_guard lock(mutex_);
+  running_.emplace(errand.get(), errand);
 }
 
 void Errands::remove(const Errand& errand) {

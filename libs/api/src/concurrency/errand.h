@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -10,6 +11,7 @@
 
 #include <etcdpp/base/guarded.h>
 #include <etcdpp/net/io_thread.h>
+#include <etcdpp/state/member_state.h>
 
 #include <etcdpp/api/call/byte_budget.h>
 #include <etcdpp/api/call/caller.h>
@@ -22,23 +24,34 @@ class Errands;
 /// Ends a call of Lock or Election. As in etcd, the code is UNKNOWN whatever has failed, and only the text tells.
 void refuse_as_unknown(net::GrpcCall& call, const base::Error& error);
 
-/// A call that waits for keys to change. It reads, writes and watches them as its caller, and may go on after the call
-/// has ended.
+/// Work for a call that waits for keys to change, or that has left something behind. It reads, writes and watches the
+/// keys as the caller.
 ///
-/// Threads: the I/O thread of the call. Ownership: Errands owns it until end(). No callback runs after that.
+/// Threads: the I/O thread of the call. Ownership: Errands owns it. After end(), no callback runs but Unheard.
 class Errand : public std::enable_shared_from_this<Errand>, private net::Timer {
  public:
   Errand(Errands& errands, net::CallRef call, const Caller& caller);
 
  protected:
-  virtual void begin() = 0;
-  virtual void on_cancelled() = 0;
+  using Answer = base::Result<etcdserverpb::TxnResponse>;
+  using Unheard = std::function<void(const etcdserverpb::TxnResponse&)>;
 
-  /// Sends a transaction that may be repeated. While the cluster has no leader or no room for it, it is repeated for a
-  /// minute, but the call is refused after the time that any other request gets. One at a time.
-  void send(etcdserverpb::TxnRequest request, Done<etcdserverpb::TxnResponse> then);
-  /// Whether an attempt has failed that may have been executed all the same.
-  bool has_repeated() const { return has_repeated_; }
+  /// An errand without a call, for the same caller and on the same memory as `parent`, which passes it to launch().
+  struct After {
+    const Errand& parent;
+  };
+  explicit Errand(After after);
+  void launch(const std::shared_ptr<Errand>& successor);
+
+  virtual void begin() = 0;
+  virtual void on_cancelled() {}
+
+  /// Sends a transaction that may be repeated. While the cluster has no leader or no room for it, it is repeated: for
+  /// the time that any other request gets, or for a minute if there is no call. One at a time.
+  ///
+  /// An attempt that was given up may still be executed. If that happens within a minute, `unheard` gets its answer.
+  /// It also gets the answer for which end() did not wait.
+  void send(etcdserverpb::TxnRequest request, Done<etcdserverpb::TxnResponse> then, Unheard unheard = nullptr);
   /// `on_events` gets the responses with events. If the watch fails or is compacted, `on_lost` runs a little later.
   [[nodiscard]] LocalWatch watch(const etcdserverpb::WatchCreateRequest& request,
                                  std::move_only_function<void(const etcdserverpb::WatchResponse&)> on_events,
@@ -62,6 +75,11 @@ class Errand : public std::enable_shared_from_this<Errand>, private net::Timer {
  private:
   friend class Errands;
   void attempt();
+  void on_answer(std::uint64_t transaction, Answer answer, const Unheard& unheard);
+  /// Repeats or gives up an attempt with Unheard, since the Proposer does not fail it for a minute.
+  void check_attempt();
+  bool has_time() const;
+  void conclude(Answer answer);
   bool may_pass(const base::Error& error) const;
   void after_pause(std::move_only_function<void()> step);
   void on_timer() override;
@@ -70,12 +88,15 @@ class Errand : public std::enable_shared_from_this<Errand>, private net::Timer {
   net::IoThread& thread_;
   Origin origin_;
   net::CallRef call_;
-  ByteBudget::Share share_;
+  std::shared_ptr<ByteBudget::Share> share_;
   etcdserverpb::TxnRequest request_;
   Done<etcdserverpb::TxnResponse> then_;
+  Unheard unheard_;
+  std::uint64_t concluded_ = 0;  // the number of transactions
   base::Instant sent_at_{};
+  std::uint64_t term_of_attempt_ = 0;
+  std::size_t awaited_ = 0;  // attempts with Unheard and without an answer, which keep this object
   std::move_only_function<void()> paused_;
-  bool has_repeated_ = false;
   bool ended_ = false;
 };
 
@@ -88,8 +109,8 @@ class Errands {
   static constexpr std::size_t kBytes = 128 << 20;
   static constexpr std::size_t kBytesOfEach = 8 << 10;
 
-  Errands(const LocalClient& client, base::Duration request_timeout)
-      : client_(client), request_timeout_(request_timeout) {}
+  Errands(const LocalClient& client, const MemberState& member, base::Duration request_timeout)
+      : client_(client), member_(member), request_timeout_(request_timeout) {}
   /// Call this for each I/O thread before the first call.
   void add_thread(net::IoThread& thread) { threads_[&thread] = &thread; }
 
@@ -98,9 +119,11 @@ class Errands {
 
  private:
   friend class Errand;
+  void add(const std::shared_ptr<Errand>& errand);
   void remove(const Errand& errand);
 
   const LocalClient& client_;
+  const MemberState& member_;
   const base::Duration request_timeout_;
   std::unordered_map<const net::Executor*, net::IoThread*> threads_;
   ByteBudget budget_{kBytes};

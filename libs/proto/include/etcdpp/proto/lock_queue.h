@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -38,10 +39,18 @@ class LockQueue {
   etcdserverpb::TxnRequest look(const Place& place) const;
   /// The key just before the place, or null if the place is the first.
   static const mvccpb::KeyValue* ahead(const etcdserverpb::TxnResponse& look);
-  /// The key of the place, without its value.
+  /// The key of the place. Only withdraw() reads its value.
   static const mvccpb::KeyValue& own(const etcdserverpb::TxnResponse& look);
   /// Writes the key again, and then looks. Read the answer like that of look().
   etcdserverpb::TxnRequest rewrite(const Place& place, std::int64_t lease, std::string_view value) const;
+  /// The same, but only if the last write of the key is still that of `written_at`. Without a value, the key keeps its
+  /// own.
+  etcdserverpb::TxnRequest rewrite_unchanged(const Place& place, std::int64_t written_at, std::int64_t lease,
+                                             std::optional<std::string_view> value) const;
+  /// Deletes the key if its last write is still that of `written_at`, and if the place `behind`, where given, still
+  /// exists. If it fails, read the answer like that of look().
+  etcdserverpb::TxnRequest withdraw(const Place& place, std::int64_t written_at,
+                                    const std::optional<Place>& behind) const;
 
   /// Gives the place a new value, if it still exists.
   static etcdserverpb::TxnRequest proclaim(const Place& place, std::int64_t lease, std::string_view value);
