@@ -58,6 +58,8 @@ base::Result<> run(Connections& connections, const Options& options, CallOptions
       connections.forget_token(token);
       continue;
     }
+    // A frozen member keeps its connection, so the next call would wait for it too.
+    if (error.code == StatusCode::kDeadlineExceeded) connections.avoid(*connection);
     const bool again = is_sent_elsewhere(error) ? ++refusals < connections.all.size() : may_retry(rule, error);
     if (!again || attempt + 1 >= options.max_retries) return error;
     connections.avoid(*connection);

@@ -11,6 +11,7 @@ namespace {
 // How long the first renewal may take, before the lease's own time is known: etcd's client gives it as long.
 constexpr std::chrono::seconds kFirstKeepAliveTimeout{5};
 constexpr std::chrono::milliseconds kPauseAfterFailure{500};
+constexpr std::chrono::milliseconds kLeastAttempt{1000};
 
 }  // namespace
 
@@ -29,20 +30,23 @@ base::Result<etcdserverpb::LeaseKeepAliveResponse> LeaseKeeper::next() {
     etcdserverpb::LeaseKeepAliveRequest request;
     request.set_id(lease_id_);
     const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(expires_ - now);
-    auto response = client_.lease_keep_alive_once(
-        request, {.timeout = std::max(left, std::chrono::milliseconds(1)), .require_leader = true});
+    // A member that does not answer must leave time for the others.
+    const auto most = client_.options().endpoints.size() > 1 ? std::max(left / 2, kLeastAttempt) : left;
+    const auto timeout = std::max(std::min(left, most), std::chrono::milliseconds(1));
+    auto response = client_.lease_keep_alive_once(request, {.timeout = timeout, .require_leader = true});
     if (response) {
       if (response->ttl() <= 0) return base::Error(Errc::kLeaseExpired);
       const std::chrono::seconds ttl(response->ttl());
       const auto answered = std::chrono::steady_clock::now();
       due_ = answered + std::chrono::milliseconds(ttl) / 3;
       expires_ = answered + ttl;
+      sent_at_ = now;
       return response;
     }
     const auto& code = response.error().code;
     if (code != StatusCode::kUnavailable && code != StatusCode::kDeadlineExceeded && code != StatusCode::kInternal)
       return response;
-    due_ = std::chrono::steady_clock::now() + kPauseAfterFailure;
+    due_ = now + kPauseAfterFailure;
   }
 }
 

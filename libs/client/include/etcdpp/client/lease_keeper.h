@@ -28,6 +28,9 @@ class LeaseKeeper {
   /// Waits until a renewal is due, renews the lease and returns the answer. The first renewal is due at once.
   base::Result<etcdserverpb::LeaseKeepAliveResponse> next();
 
+  /// When the renewal that next() has returned last was sent. The lease lasts at least its time to live from then.
+  std::chrono::steady_clock::time_point sent_at() const { return sent_at_; }
+
   /// Makes next() return. The lease is no longer renewed, and expires.
   void stop();
 
@@ -38,6 +41,7 @@ class LeaseKeeper {
   const std::int64_t lease_id_;
   std::chrono::steady_clock::time_point due_;
   std::chrono::steady_clock::time_point expires_;
+  std::chrono::steady_clock::time_point sent_at_;
 
   std::mutex mutex_;
   std::condition_variable stopping_;
