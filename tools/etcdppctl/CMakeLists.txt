@@ -30,7 +30,8 @@ target_sources(etcdpp_ctl PRIVATE
   commands/locks/candidacy.cc commands/locks/elect_command.cc commands/locks/lock_command.cc
   commands/locks/patient_client.cc
   commands/users/auth_commands.cc commands/users/role_commands.cc commands/users/user_commands.cc
-  system/child_process.cc system/password_prompt.cc system/stop_signals.cc)
+  system/child_process.cc system/password_prompt.cc system/stop_signals.cc
+  system/descendants.cc system/guarded_child.cc commands/locks/kill_on_loss.cc)
 target_sources(etcdpp_ctl PRIVATE commands/cluster/ui_cluster.cc commands/cluster/ui_command.cc session/sampler.cc)
 target_include_directories(etcdpp_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(etcdpp_ctl

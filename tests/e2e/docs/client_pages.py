@@ -43,5 +43,5 @@ def play_page(name, least_commands):
 
 
 play_page("clients.md", 2)
-play_page("locks.md", 5)
+play_page("locks.md", 6)
 end()

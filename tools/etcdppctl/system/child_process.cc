@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <cstring>
 #include <string_view>
+#include <utility>
 
 #include "text/go_text.h"
 
@@ -21,12 +22,6 @@ constexpr int kExitCodeAfterSignal = 255;
 std::string in_lower_case(std::string sentence) {
   if (!sentence.empty()) sentence[0] = static_cast<char>(std::tolower(static_cast<unsigned char>(sentence[0])));
   return sentence;
-}
-
-std::string why_not_started(const std::string& program, int error) {
-  if (program.contains('/')) return "fork/exec " + program + ": " + in_lower_case(std::strerror(error));
-  return "exec: " + go_quote(program) + ": " +
-         (error == ENOENT ? "executable file not found in $PATH" : in_lower_case(std::strerror(error)));
 }
 
 std::vector<char*> environment_with(std::vector<std::string>& settings) {
@@ -45,6 +40,17 @@ std::vector<char*> environment_with(std::vector<std::string>& settings) {
 }  // namespace
 
 Outcome<> run_child(std::vector<std::string> command, std::vector<std::string> settings, ChildInput input) {
+  const std::string program = command[0];
+  const auto child = start_child(std::move(command), std::move(settings), input);
+  if (!child) return not_started(program, child.error());
+  int status = 0;
+  while (waitpid(*child, &status, 0) < 0)
+    if (errno != EINTR) return fail(kError, std::strerror(errno));
+  return outcome_of_child(status);
+}
+
+std::expected<pid_t, int> start_child(std::vector<std::string> command, std::vector<std::string> settings,
+                                      ChildInput input) {
   const std::vector<char*> environment = environment_with(settings);
   std::vector<char*> arguments(command.size() + 1);
   std::ranges::transform(command, arguments.begin(), [](std::string& word) { return word.data(); });
@@ -55,11 +61,18 @@ Outcome<> run_child(std::vector<std::string> command, std::vector<std::string> s
   pid_t child = 0;
   const int error = posix_spawnp(&child, arguments[0], &files, nullptr, arguments.data(), environment.data());
   posix_spawn_file_actions_destroy(&files);
-  if (error != 0) return fail(kError, why_not_started(command[0], error));
+  if (error != 0) return std::unexpected(error);
+  return child;
+}
 
-  int status = 0;
-  while (waitpid(child, &status, 0) < 0)
-    if (errno != EINTR) return fail(kError, std::strerror(errno));
+std::unexpected<Failure> not_started(const std::string& program, int error) {
+  const std::string reason = in_lower_case(std::strerror(error));
+  if (program.contains('/')) return fail(kError, "fork/exec " + program + ": " + reason);
+  return fail(kError,
+              "exec: " + go_quote(program) + ": " + (error == ENOENT ? "executable file not found in $PATH" : reason));
+}
+
+Outcome<> outcome_of_child(int status) {
   if (WIFSIGNALED(status)) return fail(kExitCodeAfterSignal, "signal: " + in_lower_case(strsignal(WTERMSIG(status))));
   if (WEXITSTATUS(status) != 0) return fail(WEXITSTATUS(status), "exit status " + std::to_string(WEXITSTATUS(status)));
   return {};

@@ -13,7 +13,7 @@ enum ExitCode : int {
   kBadConnection = 2,  ///< something failed on the side of the client
   kInvalidInput = 3,   ///< a line of txn or watch -i is invalid
   kBadFeature = 4,     ///< the value of a flag is not supported
-  kInterrupted = 5,    ///< the server ended the watch
+  kInterrupted = 5,    ///< the server ended the watch, or `lock --kill-on-loss` has lost its lock
   kBadArgs = 128,
 };
 

@@ -21,16 +21,26 @@ Outcome<std::int64_t> Candidacy::win(std::int64_t ttl_seconds, std::string_view 
   if (!granted) return failed(granted.error());
   lease_ = granted->id();
   keeper_.emplace(client_, lease_);
-  renewals_ = std::jthread([this] {
-    auto renewed = keeper_->next();
-    while (renewed) renewed = keeper_->next();
-    if (renewed.error().code == client::Errc::kClosed) return;
-    expired_ = true;
-    stop_.request_stop();
-  });
+  renewals_ = std::jthread([this] { keep_alive(); });
   const auto revision = wait_for_turn(value);
   if (!revision) return explained(revision.error());
   return *revision;
+}
+
+void Candidacy::keep_alive() {
+  auto renewed = keeper_->next();
+  for (; renewed; renewed = keeper_->next()) {
+    const std::lock_guard lock(mutex_);
+    assurance_ = {.since = keeper_->sent_at(), .ttl = std::chrono::seconds(renewed->ttl())};
+    renewed_.notify_all();
+  }
+  if (renewed.error().code == client::Errc::kClosed) return;
+  {
+    const std::lock_guard lock(mutex_);
+    expired_ = true;
+    renewed_.notify_all();
+  }
+  stop_.request_stop();
 }
 
 Outcome<std::int64_t> Candidacy::wait_for_turn(std::string_view value) {
@@ -76,9 +86,32 @@ Outcome<> Candidacy::print_and_wait() {
   }
 }
 
-bool Candidacy::is_lost() {
+std::optional<Candidacy::Assurance> Candidacy::await_renewal(const Assurance& known, const std::stop_token& stop) {
+  std::unique_lock lock(mutex_);
+  renewed_.wait(lock, stop, [&]() ETCDPP_WITH_LOCK(mutex_) { return expired_ || assurance_.since > known.since; });
+  if (expired_ || stop.stop_requested()) return std::nullopt;
+  return assurance_;
+}
+
+bool Candidacy::await_deletion(const std::stop_token& stop) {
+  PatientClient patient(client_, stop);
+  for (;;) {
+    const auto answer = patient.txn(queue_.look(place_));
+    if (!answer) return false;
+    bool deleted = !answer->succeeded();
+    const auto on_deletion = [&deleted](const etcdserverpb::WatchResponse&) {
+      deleted = true;
+      return false;
+    };
+    if (!deleted && !patient.watch({LockQueue::deletion(place_.key, answer->header().revision())}, on_deletion))
+      return false;
+    if (deleted) return true;
+  }
+}
+
+bool Candidacy::is_lost(const client::CallOptions& how) {
   if (expired_) return true;
-  const auto answer = client_.txn(queue_.look(place_), session_.short_call());
+  const auto answer = client_.txn(queue_.look(place_), how);
   return answer && !answer->succeeded();
 }
 

@@ -1,13 +1,17 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
+#include <condition_variable>
 #include <cstdint>
+#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <string>
 #include <string_view>
 #include <thread>
 
+#include <etcdpp/base/guarded.h>
 #include <etcdpp/client/lease_keeper.h>
 #include <etcdpp/proto/lock_queue.h>
 
@@ -35,13 +39,27 @@ class Candidacy {
 
   /// Prints the key, and waits for a signal. It fails if the key is lost before.
   Outcome<> hold();
+
+  /// The lease cannot expire before `ttl` has passed since `since`, when its last renewal was asked for.
+  struct Assurance {
+    std::chrono::steady_clock::time_point since;
+    std::chrono::milliseconds ttl{};
+  };
+  /// Waits for an assurance that is later than `known`. Returns nothing after the loss of the lease, or a stop.
+  std::optional<Assurance> await_renewal(const Assurance& known, const std::stop_token& stop);
+  /// Waits until the key is gone. Returns false after a stop, or if the key cannot be watched. Signals do not end it.
+  bool await_deletion(const std::stop_token& stop);
   /// Whether the key is known to be gone.
-  bool is_lost();
+  bool is_lost(const client::CallOptions& how);
+  /// A signal or the loss of the lease requests this stop.
+  std::stop_token interruption() const { return stop_.get_token(); }
+
   /// Revokes the lease, which deletes the key.
   Outcome<> withdraw();
 
  private:
   Outcome<std::int64_t> wait_for_turn(std::string_view value);
+  void keep_alive();
   Outcome<> print_and_wait();
   /// After the loss of the lease, that is the reason of each failure.
   std::unexpected<Failure> explained(const Failure& failure) const;
@@ -56,6 +74,9 @@ class Candidacy {
   std::int64_t lease_ = 0;
   proto::LockQueue::Place place_;
   std::atomic<bool> expired_{false};
+  std::mutex mutex_;
+  std::condition_variable_any renewed_;
+  Assurance assurance_ ETCDPP_GUARDED_BY(mutex_);
   std::optional<client::LeaseKeeper> keeper_;
   std::jthread renewals_;
 };

@@ -1,8 +1,10 @@
 #include <ostream>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "candidacy.h"
+#include "kill_on_loss.h"
 #include "lock_commands.h"
 #include "system/child_process.h"
 
@@ -23,10 +25,12 @@ Outcome<> run_lock(Session& session) {
   if (!revision) return std::unexpected(revision.error());
   if (words.size() == 1) return candidacy.hold();
 
-  auto ran =
-      run_child({words.begin() + 1, words.end()},
-                {"ETCD_LOCK_KEY=" + candidacy.key(), "ETCD_LOCK_REV=" + std::to_string(*revision)}, ChildInput::kEmpty);
-  if (candidacy.is_lost())
+  std::vector<std::string> command(words.begin() + 1, words.end());
+  std::vector<std::string> settings{"ETCD_LOCK_KEY=" + candidacy.key(), "ETCD_LOCK_REV=" + std::to_string(*revision)};
+  const bool kills = session.flags.boolean("kill-on-loss");
+  auto ran = kills ? run_until_loss(session, candidacy, command, settings)
+                   : run_child(std::move(command), std::move(settings), ChildInput::kEmpty);
+  if (!kills && candidacy.is_lost(session.short_call()))
     session.io.err << "Warning: the lock was lost while the command ran, so another process may have held it.\n";
   auto released = candidacy.withdraw();
   return ran ? released : ran;
@@ -44,9 +48,13 @@ Command lock_command() {
           "Waits for a lock. Without a command, it prints the key of the lock and holds it until it is interrupted.\n\n"
           "A command runs while the lock is held, and its exit code becomes that of `lock`. Its environment has\n"
           "ETCD_LOCK_KEY, and in ETCD_LOCK_REV a number that is higher for each later holder. If this process dies\n"
-          "or loses the cluster, the lock ends after --ttl seconds. The command is not stopped then.",
-      .examples = "$ etcdppctl lock deploy\n$ etcdppctl lock deploy --ttl 30 -- ./migrate.sh --all",
-      .flags = {{"ttl", 0, FlagKind::kInt, "10", "seconds for which the lock outlives this process"}},
+          "or loses the cluster, the lock ends after --ttl seconds. The command is not stopped then.\n\n"
+          "With --kill-on-loss, the command and all its descendants get SIGTERM and then SIGKILL when the key is\n"
+          "deleted, before a lease that cannot be renewed runs out, and when this process dies. The exit code is then "
+          "5.",
+      .examples = "$ etcdppctl lock deploy\n$ etcdppctl lock deploy --ttl 30 --kill-on-loss -- ./migrate.sh --all",
+      .flags = {{"ttl", 0, FlagKind::kInt, "10", "seconds for which the lock outlives this process"},
+                {"kill-on-loss", 0, FlagKind::kBool, "false", "end the command if the lock is lost"}},
       .run = run_lock,
       .children = {},
       .group_flags = {}};
