@@ -38,6 +38,7 @@ etcdpp_add_long_test(full_disks_ext4 10 [[tests/e2e/run full_disks --all --file-
 etcdpp_add_long_test(soak 31 [[tests/interop/run soak]])
 etcdpp_add_long_test(migration 20 [[ETCDPPD=$BIN/etcdppd tests/interop/run migration]])
 etcdpp_add_long_test(access 6 [[ACCESS_CASES=20000 ACCESS_SEED=$RANDOM ETCDPPD=$BIN/etcdppd tests/interop/run access]])
+etcdpp_add_long_test(certificates 10 [[CERTIFICATES_N=10000 CERTIFICATES_SEED=$RANDOM CERTIFICATES_TIMEOUT=1h ETCDPPD=$BIN/etcdppd tests/interop/run certificates]])
 etcdpp_add_long_test(lock_contenders 3 [[LOCK_KILLS=30 ETCDPPD=$BIN/etcdppd GOFLAGS=-run=TestFiftyContenders tests/interop/run interop]])
 etcdpp_add_long_test(lock_faults 23 [[LOCKS_SEED=$RANDOM LOCKS_ROUNDS=160 LOCKS_N=40 LOCKS_TIMEOUT=1h ETCDPPD=$BIN/etcdppd tests/interop/run locks]])
 etcdpp_add_long_test(lock_faults_beside_etcd 4 [[LOCKS_SEED=$RANDOM LOCKS_ROUNDS=24 LOCKS_N=40 LOCKS_BESIDE=etcd ETCDPPD=$BIN/etcdppd tests/interop/run locks]])

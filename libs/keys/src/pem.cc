@@ -40,6 +40,9 @@ class PemParser {
         begin(line);
       } else if (line.starts_with(kEnd)) {
         end(line);
+      } else if (line.starts_with('#') && line.contains(kDashes)) {
+        give_up("has no END");
+        end_is_expected_ = line.contains(kBegin);
       } else if (line.contains(kBegin)) {
         misplaced_begin(line);
       } else if (open_) {
@@ -62,7 +65,6 @@ class PemParser {
 
   void misplaced_begin(std::string_view line) {
     give_up("has no END");
-    if (line.starts_with('#')) return;
     note_line(line.starts_with("\xef\xbb\xbf") ? "has a byte order mark before BEGIN"
                                                : "has blanks or other text before BEGIN");
   }
@@ -115,7 +117,7 @@ class PemParser {
   std::string digits_;
   bool has_headers_ = false;
   bool has_body_ = false;
-  /// The next END belongs to a block that is listed as broken already.
+  /// The next END belongs to a block that is listed as broken already, or whose BEGIN is a comment.
   bool end_is_expected_ = false;
 };
 

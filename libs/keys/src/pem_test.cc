@@ -13,6 +13,7 @@ std::string framed(const std::string& body) {
 
 TEST_CASE("pem: blanks, empty lines, headers and comments mean nothing") {
   for (const std::string& text : {framed("aGVsbG8=\n"), framed("\naG\n\n Vs\tbG8\n=\n\n"), framed("A: b\naGVsbG8=\n"),
+                                  "#" + framed("") + framed("aGVsbG8=\n"),
                                   "text\n# -----BEGIN B-----\n# -----END B-----\n" + framed("aGVsbG9=\n") + "text",
                                   std::string("-----BEGIN A----- \r\naGVsbG8=\r\n-----END A-----\t")}) {
     CAPTURE(text);

@@ -20,8 +20,9 @@ std::optional<std::string> take_quoted_local_part(std::string_view& text) {
       text.remove_prefix(at + 1);
       return local;
     }
-    if (text[at] == '\t' || (text[at] == '\\' && ++at == text.size())) break;
-    if (text[at] == '\0' || text[at] == '\n' || text[at] == '\r') break;
+    if (text[at] == '\t') break;
+    if (text[at] == '\\') ++at;
+    if (at == text.size() || text[at] == '\0' || text[at] == '\n' || text[at] == '\r') break;
     local += text[at];
   }
   return std::nullopt;

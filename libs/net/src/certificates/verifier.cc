@@ -40,7 +40,7 @@ bool has_accepted_signature_algorithm(X509* x509) {
   int digest = NID_undef, key = NID_undef;
   std::uint32_t flags = 0;
   if (X509_get_signature_info(x509, &digest, &key, nullptr, &flags) != 1) return false;
-  if (key == NID_ED25519) return true;
+  if (key == NID_ED25519) return X509_get0_tbs_sigalg(x509)->parameter == nullptr;
   if (digest != NID_sha256 && digest != NID_sha384 && digest != NID_sha512) return false;
   // With PSS, the flag says that the salt is as long as the digest.
   if (key == NID_rsassaPss) return (flags & X509_SIG_INFO_TLS) != 0;
