@@ -12,6 +12,7 @@
 #include <utility>
 
 #include <etcdpp/base/bytes.h>
+#include <etcdpp/base/url_passwords.h>
 #include <etcdpp/net/check_servers.h>
 #include <etcdpp/net/listener.h>
 
@@ -102,7 +103,8 @@ base::Result<std::string> listen_url(std::string_view flag, std::string_view add
 }
 
 base::Result<> check_endpoint(std::string_view address, const std::string& own_url) {
-  const std::string given = "the endpoint \"" + base::printable(address) + "\"";
+  const std::string given = "the endpoint \"" + base::printable(base::url_without_secrets(address)) + "\"";
+  if (address.contains('@')) return refusal(given + " must not contain a user");
   const auto parts = split_address(address);
   if (!parts || parts->host.empty()) return refusal(given + " is not host:port");
   ETCDPP_ASSIGN(const net::ListenUrl own, net::ListenUrl::parse(own_url));

@@ -10,6 +10,7 @@
 
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/standard_output.h>
+#include <etcdpp/base/url_passwords.h>
 #include <etcdpp/config/zap_logger.h>
 
 namespace etcdpp::subcommands {
@@ -23,8 +24,8 @@ std::string usage_of(const Subcommand& command) {
 }
 
 Ending complain(const Subcommand& command, const std::string& why) {
-  std::fprintf(stderr, "Error: %s\nRun 'etcdppd %s start --help' for the flags.\n", why.c_str(),
-               std::string(command.name).c_str());
+  std::fprintf(stderr, "Error: %s\nRun 'etcdppd %s start --help' for the flags.\n",
+               base::without_url_passwords(why).c_str(), std::string(command.name).c_str());
   return {.exit_code = 1};
 }
 

@@ -4,6 +4,7 @@
 
 #include <etcdpp/audit/subject.h>
 #include <etcdpp/base/bytes.h>
+#include <etcdpp/base/url_passwords.h>
 #include <etcdpp/base/utf8.h>
 
 namespace etcdpp::audit {
@@ -24,9 +25,7 @@ void append_character(std::string_view character, std::string& out) {
   }
 }
 
-}  // namespace
-
-std::string json_text(std::string_view bytes) {
+std::string escaped_text(std::string_view bytes) {
   std::string out = "\"";
   std::size_t at = 0;
   while (at < bytes.size() && at < kLongestText) {
@@ -43,6 +42,12 @@ std::string json_text(std::string_view bytes) {
   if (at < bytes.size()) out += "\\\\x...";
   out += '"';
   return out;
+}
+
+}  // namespace
+
+std::string json_text(std::string_view bytes) {
+  return bytes.contains("://") ? escaped_text(base::without_url_passwords(bytes)) : escaped_text(bytes);
 }
 
 }  // namespace etcdpp::audit

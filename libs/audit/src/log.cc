@@ -70,8 +70,18 @@ void Log::run() {
   }
 }
 
+base::Result<> Log::open_file() {
+  base::Result<> followed = file_->follow_path();
+  const bool was_renamed = std::exchange(renamed_, !followed && file_->is_open());
+  if (!renamed_) return followed;
+  if (!was_renamed)
+    logger_.warn("the audit log cannot be opened after its rotation; its lines go to the renamed file until it can",
+                 {{"error", followed.error().message()}});
+  return {};
+}
+
 void Log::write(const std::vector<std::string>& lines) {
-  const base::Result<> opened = file_->follow_path();
+  const base::Result<> opened = open_file();
   const std::uint64_t dropped = dropped_;
   std::string text = opened && file_->ends_within_line() ? "\n" : "";
   if (dropped != told_)

@@ -33,9 +33,15 @@ base::Result<> LogFile::follow_path() {
     if (S_ISREG(facts.st_mode) && facts.st_size == 0) within_line_ = false;  // it has been truncated
     return {};
   }
+  const int opened = ::open(path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_NONBLOCK | O_NOCTTY | O_CLOEXEC, 0600);
+  if (opened < 0) {
+    base::Error error = base::errno_error(errno, path_);
+    if (::fstat(descriptor_, &facts) != 0 || !S_ISREG(facts.st_mode) || facts.st_nlink == 0) close();
+    return error;
+  }
   close();
-  descriptor_ = ::open(path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_NONBLOCK | O_NOCTTY | O_CLOEXEC, 0600);
-  if (descriptor_ < 0 || ::fstat(descriptor_, &facts) != 0) return base::errno_error(errno, path_);
+  descriptor_ = opened;
+  if (::fstat(descriptor_, &facts) != 0) return base::errno_error(errno, path_);
   device_ = facts.st_dev;
   inode_ = facts.st_ino;
   within_line_ = S_ISREG(facts.st_mode) && facts.st_size > 0 && lacks_last_line_feed(path_, facts.st_size);

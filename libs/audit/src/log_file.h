@@ -26,8 +26,10 @@ class LogFile {
   const std::string& path() const { return path_; }
   bool is_pipe() const;
 
-  /// Opens the file unless the open one still has the path.
+  /// Opens the file unless the open one still has the path. If that fails, the old file stays open while it has any
+  /// name: whoever has renamed it may not have made the new one yet, or not have given it to this user.
   base::Result<> follow_path();
+  bool is_open() const { return descriptor_ >= 0; }
   /// Appends some of the bytes to the open file, and returns their number. It is 0 if a pipe stays full for `patience`.
   base::Result<std::size_t> append(std::string_view bytes, std::chrono::milliseconds patience);
   /// Whether the open file ends within a line, after a full disk or a crash.

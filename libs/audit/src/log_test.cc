@@ -60,6 +60,20 @@ TEST_CASE_FIXTURE(LogInFolder, "audit log: it follows a rotation of any kind") {
   CHECK(log->written() == 3);
 }
 
+TEST_CASE_FIXTURE(LogInFolder, "audit log: lines go to the renamed file until the new one can be opened") {
+  const auto log = open(path);
+  std::filesystem::rename(path, path + ".1");
+  std::filesystem::create_directory(path);  // unlike a lack of rights, this also stops root
+  settle(*log, "1\n");
+  CHECK(contents(path + ".1") == "1\n");
+  std::filesystem::remove(path + ".1");
+  settle(*log, "nobody could read this\n");
+  CHECK(log->dropped() == 1);
+  std::filesystem::remove(path);
+  settle(*log, "2\n");
+  CHECK(contents(path).ends_with("\"dropped\":1}\n2\n"));
+}
+
 TEST_CASE_FIXTURE(LogInFolder, "audit log: what a full disk refuses is counted, and the file says so later") {
   std::filesystem::create_symlink("/dev/full", path);
   const auto log = open(path);

@@ -10,6 +10,7 @@
 #include <google/protobuf/descriptor.h>
 
 #include <etcdpp/base/bytes.h>
+#include <etcdpp/base/url_passwords.h>
 #include <etcdpp/proto/foreign_message.h>
 #include <etcdpp/proto/wire.h>
 
@@ -36,9 +37,8 @@ constexpr std::pair<std::string_view, std::string_view> kOperations[] = {
 
 /// The other fields that a line shows. Ids are hexadecimal, as etcdctl writes them.
 constexpr auto kIds = std::to_array<std::string_view>({"ID", "lease", "memberID", "targetID"});
-constexpr auto kArguments =
-    std::to_array<std::string_view>({"name", "user", "role", "permType", "no_password", "TTL", "revision", "peerURLs",
-                                     "isLearner", "action", "alarm", "version"});
+constexpr auto kArguments = std::to_array<std::string_view>(
+    {"name", "user", "role", "permType", "no_password", "TTL", "revision", "isLearner", "action", "alarm", "version"});
 
 template <typename Names>
 bool is_listed(const Names& names, std::string_view name) {
@@ -118,9 +118,11 @@ class RequestWalk {
       message.range_end = value.bytes();
     } else if (name == "lease" && message.operation == "put") {
       message.lease = value.varint();
+    } else if (name == "peerURLs") {
+      add_argument(*field, json_text(base::url_without_secrets(value.bytes())));
     } else if (!message.is_plain() && (is_listed(kArguments, name) || is_listed(kIds, name))) {
       add_argument(*field, has_bytes ? json_text(value.bytes()) : number_json(*field, value.varint()));
-      if (name == "name") subject_.name = value.bytes().substr(0, 2 * kLongestText);
+      if (name == "name") subject_.name = base::without_url_passwords(value.bytes()).substr(0, 2 * kLongestText);
     }
   }
 

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include <etcdpp/base/url_passwords.h>
 #include <etcdpp/config/errc.h>
 #include <etcdpp/config/secrets.h>
 
@@ -60,9 +61,9 @@ class Parser {
 
  private:
   /// The command line is wrong. This prints the reason and the usage, but no log line.
-  bool usage_error(std::string reason) {
+  bool usage_error(const std::string& reason) {
     result_.exit_code = 2;
-    result_.err = std::move(reason) + "\n" + std::string(kUsage);
+    result_.err = base::without_url_passwords(reason) + "\n" + std::string(kUsage);
     return false;
   }
 
@@ -240,7 +241,7 @@ class Parser {
         log(LogLevel::kWarn, "cannot set special environment variable",
             {{"key", variable}, {"value", entry.substr(std::min(entry.size(), variable.size() + 1))}});
       } else if (variable != "ETCD_UNSUPPORTED_ARCH") {
-        log(LogLevel::kWarn, "unrecognized environment variable", {{"environment-variable", entry}});
+        log(LogLevel::kWarn, "unrecognized environment variable", {{"environment-variable", without_passwords({entry})[0]}});
       }
     }
     given_.insert(used.begin(), used.end());
@@ -258,7 +259,7 @@ class Parser {
     if (auto read = read_config_file(*text, result_.config, old_, given_, idle_); !read) {
       if (has_prefix(read.error().context, "unexpected error setting up")) {
         result_.exit_code = 1;
-        result_.err = read.error().context + "\n";
+        result_.err = base::without_url_passwords(read.error().context) + "\n";
         return false;
       }
       return refused(read.error().context);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include <etcdpp/base/url_passwords.h>
 #include <etcdpp/config/errc.h>
 
 #include "go_syntax.h"
@@ -51,7 +52,8 @@ int Url::port() const {
 
 base::Result<Url> parse_url(std::string_view raw) {
   const std::string_view text = trimmed(raw);
-  const auto go_error = [&](const std::string& what) { return refuse_url("parse " + quoted(text) + ": " + what); };
+  const std::string shown = base::url_without_secrets(text);
+  const auto go_error = [&](const std::string& what) { return refuse_url("parse " + quoted(shown) + ": " + what); };
   for (const char c : text) {
     if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) return go_error("net/url: invalid control character in URL");
   }
@@ -75,10 +77,10 @@ base::Result<Url> parse_url(std::string_view raw) {
   }
   const bool network = scheme == "http" || scheme == "https";
   if (!network && scheme != "unix" && scheme != "unixs") {
-    return refuse_url("URL scheme must be http, https, unix, or unixs: " + std::string(text));
+    return refuse_url("URL scheme must be http, https, unix, or unixs: " + shown);
   }
   if (rest.find_first_of("?#@") != std::string_view::npos) {
-    return refuse_url("URL must not contain a user, a query or a fragment: " + std::string(text));
+    return refuse_url("URL must not contain a user, a query or a fragment: " + shown);
   }
   Url url{std::move(scheme), {}, {}};
   if (rest.substr(0, 2) == "//") {
@@ -104,11 +106,11 @@ base::Result<Url> parse_url(std::string_view raw) {
     }
     const bool bare_v6 = url.host.find(':') != url.host.rfind(':') && url.host[0] != '[';
     if (!parts.has_port || parts.port.empty() || bare_v6) {
-      return refuse_url("URL address does not have the form \"host:port\": " + std::string(text));
+      return refuse_url("URL address does not have the form \"host:port\": " + shown);
     }
-    if (!url.path.empty()) return refuse_url("URL must not contain a path: " + std::string(text));
+    if (!url.path.empty()) return refuse_url("URL must not contain a path: " + shown);
   } else if (url.socket_path().empty()) {
-    return refuse_url("URL of a unix socket has no path: " + std::string(text));
+    return refuse_url("URL of a unix socket has no path: " + shown);
   }
   return url;
 }

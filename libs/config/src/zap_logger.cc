@@ -13,6 +13,7 @@
 
 #include <etcdpp/base/json_string.h>
 #include <etcdpp/base/rfc3339.h>
+#include <etcdpp/base/url_passwords.h>
 #include <etcdpp/config/errc.h>
 
 #include "go_syntax.h"
@@ -41,7 +42,8 @@ std::string_view level_name(LogLevel level) {
 }
 
 void append_json_string(std::string& out, std::string_view text) {
-  base::append_json_string(text, {.named = "\n\r\t", .html = false, .del = true}, out);
+  // A URL can get into any field, also from the records of members that etcd has accepted.
+  base::append_json_string(base::without_url_passwords(text), {.named = "\n\r\t", .html = false, .del = true}, out);
 }
 
 template <typename Number>
@@ -223,7 +225,7 @@ void ZapLogger::write_fields(LogLevel level, std::string_view component, std::st
     line += '\t';
     append_caller(line, where);
     line += '\t';
-    line += message;
+    line += base::without_url_passwords(message);
     bool first = true;
     for (const LogField& field : fields) {
       line += first ? "\t{" : ", ";

@@ -1,14 +1,20 @@
 #!/usr/bin/env python3
-"""--audit-log: which calls get a line, what it says, and that no state of the file holds up a request.
+"""--audit-log: which calls get a line, what it says, its rotation, and that no file holds up a request.
 
 usage: audit_log.py <etcdppctl> <etcdppd>
 """
 
+import glob
+import gzip
 import json
 import os
+import re
+import shutil
 import subprocess
 import sys
 import tempfile
+import threading
+from concurrent.futures import ThreadPoolExecutor
 
 from certificates import client_context, ctl_flags
 from logged_in import QUICK_LOGINS, Users, b64
@@ -19,6 +25,8 @@ from tls_members import TlsMembers
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 SECRET = "canary-7f3a"
 DROPPED = "etcdpp_audit_dropped_lines_total"
+MANUAL = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../docs/operations/security.md")
+ROTATIONS = 12
 
 
 class Audited:
@@ -74,6 +82,18 @@ def writes(log):
     log.expect("a long answer", put, put, put, {"method": "DeleteRange", "revision": 9, "result": "OK"})
 
 
+def passwords_in_urls(log):
+    urls = [f"http://ann:{SECRET}@127.0.0.1:1", f"ann:1/{SECRET}@h", f"http://127.0.0.1:1?password={SECRET}"]
+    shown = {"peerURLs": ["http://ann:***@127.0.0.1:1", "ann:***@h", "http://127.0.0.1:1?***"]}
+    for path, method in (("add", "MemberAdd"), ("update", "MemberUpdate")):
+        log.users.send(log.member, f"cluster/member/{path}", {"peerURLs": urls})
+        log.expect("peer URLs", {"method": method, "arguments": shown})
+    log.ctl("del", f"services/{urls[0]}/a")
+    log.expect("a key", {"keys": [{"op": "delete", "key": "services/http://ann:***@127.0.0.1:1/a"}]})
+    log.users.log_in(log.member, urls[0], "")
+    log.expect("a name", {"user": "http://ann:***@127.0.0.1:1"})
+
+
 def users(log):
     log.ctl("user", "add", f"root:{SECRET}")
     log.ctl("user", "grant-role", "root", "root")
@@ -105,6 +125,7 @@ def users(log):
         check_equal("its key", line["keys"][0]["key"], "a")
     text = read(log.path)
     check("no value, password or token", not any(word in text for word in (SECRET, b64(SECRET)[:12], token)), text)
+    check("nor in the member's log", SECRET not in log.member.log(), log.member.log())
 
 
 def rotation(log):
@@ -114,6 +135,41 @@ def rotation(log):
     log.ctl("put", "c", "1")
     log.member.end()
     check("the last line before a stop", '"key":"c"' in read(log.path), read(log.path))
+
+
+def rotation_by_the_manual(folder):
+    """logrotate runs again and again during writes. Its settings are those of security.md."""
+    if not (logrotate := shutil.which("logrotate", path=os.environ["PATH"] + ":/usr/sbin")):
+        print("SKIPPED: the rotation by logrotate, which is not installed")
+        return
+    path, settings = os.path.join(folder, "rotated.log"), os.path.join(folder, "logrotate.conf")
+    rules = re.search(r"^/var/log/etcd/audit.log (\{.*?^\})", read(MANUAL), re.M | re.S)[1]
+    with open(os.open(settings, os.O_WRONLY | os.O_CREAT, 0o600), "w") as out:
+        out.write(f"{path} {rules}\n")
+    member = Member(CTL, SERVER, f"{folder}/rotated.etcd", {"--audit-log": path}).must_be_ready()
+    rotated, revisions = threading.Event(), []
+
+    def write():
+        while not rotated.is_set():
+            revisions.append(int(member.call("/v3/kv/put", {"key": b64("k")})["header"]["revision"]))
+
+    with ThreadPoolExecutor() as pool:
+        writers = [pool.submit(write) for _ in range(2)]
+        try:
+            for _ in range(ROTATIONS):
+                wait_until("the file has lines", lambda: os.path.exists(path) and os.path.getsize(path), 60)
+                subprocess.run([logrotate, "--force", "--state", f"{folder}/state", settings], check=True, timeout=60)
+        finally:
+            rotated.set()
+            failures = [writer.exception() for writer in writers]
+            member.end()
+    check_equal("all writes were answered", failures, [None, None])
+    lines = []
+    for name in glob.glob(path + "*"):
+        with (gzip.open if name.endswith(".gz") else open)(name, "rt") as file:
+            lines += [json.loads(line).get("revision") for line in file]
+    check_equal("there is a file for each rotation", len(glob.glob(path + ".*")), ROTATIONS)
+    check("each write has one line", sorted(lines) == sorted(revisions), (len(lines), len(revisions)))
 
 
 def bad_files(folder):
@@ -132,15 +188,32 @@ def bad_files(folder):
     member.end(kill=True)
 
 
+def passwords_in_settings(folder):
+    url = f"http://ann:{SECRET}@127.0.0.1:1"
+    for words, variables in (
+        ([f"--listen-client-urls={url}"], {}),
+        (["--initial-cluster", f"default={url}"], {"ETCD_ROOT_PASSWORD": SECRET}),
+        ([], {"ETCD_ADVERTISE_CLIENT_URLS": url}),
+        (["grpc-proxy", "start", f"--endpoints={url}"], {}),
+        (["gateway", "start", f"--endpoints={url}"], {}),
+    ):
+        done = subprocess.run([SERVER, *words], capture_output=True, env=ENV | variables, cwd=folder, timeout=60)
+        said = (done.stdout + done.stderr).decode()
+        check(f"{words} {variables}", done.returncode != 0 and "ann:***@" in said and SECRET not in said, said)
+
+
 def main():
     with tempfile.TemporaryDirectory() as folder:
         path = os.path.join(folder, "audit.log")
         with TlsMembers(CTL, SERVER, 1, QUICK_LOGINS | {"--audit-log": path}) as members:
             log = Audited(members, path)
             writes(log)
+            passwords_in_urls(log)
             users(log)
             rotation(log)
+        rotation_by_the_manual(folder)
         bad_files(folder)
+        passwords_in_settings(folder)
     end()
 
 

@@ -22,8 +22,8 @@ class LogFile;
 ///
 /// Limit: a line is dropped if kQueueBytes of others wait, or if the file refuses it (a full disk, a pipe without a
 /// reader). Dropped lines are counted, and the next line that can be written says how many they were.
-/// Rotation: if the path leads to another file or to none, the next line goes to the file that has the path then. A
-/// truncated file continues at its new end.
+/// Rotation: if the path leads to another file or to none, the next line goes to the file that has the path then.
+/// Until that one can be opened, lines go to the renamed file. A truncated file continues at its new end.
 /// Durability: lines are not synced. Threads: any.
 class Log {
  public:
@@ -49,6 +49,8 @@ class Log {
  private:
   Log(std::unique_ptr<LogFile> file, const base::Clock& clock, base::Logger& logger);
   void run();
+  /// Succeeds if there is a file for the next lines.
+  base::Result<> open_file();
   void write(const std::vector<std::string>& lines);
   /// Removes from `rest` what the file has taken.
   base::Result<> append(std::string_view& rest);
@@ -62,6 +64,7 @@ class Log {
   // These belong to the thread.
   std::uint64_t told_ = 0;  // dropped lines that the file mentions
   bool failing_ = false;
+  bool renamed_ = false;  // the open file no longer has the path
   int waits_at_end_ = 0;
   std::thread thread_;
 };

@@ -20,7 +20,7 @@ struct Subject {
   std::string keys;              ///< JSON objects, separated by commas
   std::size_t more_keys = 0;     ///< those that were left out
   std::string arguments;         ///< members of a JSON object: names, ids and options
-  std::string name;              ///< the field `name` as it was sent, but no longer than a line shows it
+  std::string name;              ///< the field `name` without escapes, and not much longer than a line shows it
   bool changes_nothing = false;  ///< a transaction that only reads, or a question for the alarms
 };
 
