@@ -133,6 +133,8 @@ constexpr Flag kFlags[] = {
      "Private key of --cert-file."},
     {Group::kSecurity, "client-cert-auth", [](Config& c) -> Field { return &c.client_tls.client_cert_auth; }, "",
      "Require certificates from clients."},
+    {Group::kSecurity, "grpc-gateway-cert-auth", [](Config& c) -> Field { return &c.grpc_gateway_cert_auth; }, "",
+     "A JSON client without a token is the user that its certificate names. Needs --client-cert-auth. (Not a flag of etcd.)"},
     {Group::kSecurity, "client-cert-file", [](Config& c) -> Field { return &c.client_tls.client_cert_file; }, "",
      "Certificate with which etcd connects to itself. It is only checked: the JSON gateway needs no connection."},
     {Group::kSecurity, "client-key-file", [](Config& c) -> Field { return &c.client_tls.client_key_file; }, "",

@@ -153,6 +153,9 @@ base::Result<> validate(const Config& config, const Given& given) {
   if (discovery.fallback == "proxy") {
     return refuse_config("v2 proxy is deprecated, and --discovery-fallback can't be configured as \"proxy\"");
   }
+  if (config.grpc_gateway_cert_auth && !config.client_tls.client_cert_auth) {
+    return refuse_config("--grpc-gateway-cert-auth needs --client-cert-auth; without it, no certificate names a user");
+  }
   ETCDPP_TRY(check_timing(config));
   if (given.listen_client_urls && !given.advertise_client_urls) {
     return refuse_config("--advertise-client-urls is required when --listen-client-urls is set explicitly");

@@ -94,4 +94,8 @@ std::string_view CallHeaders::metadata(std::string_view name) const {
   return {};
 }
 
+void CallHeaders::drop_mark_of_gateway() {
+  std::erase_if(metadata_, [](const auto& one) { return one.first == "grpcgateway-accept"; });
+}
+
 }  // namespace etcdpp::gateway

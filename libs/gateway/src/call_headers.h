@@ -31,6 +31,8 @@ class CallHeaders {
   std::string_view metadata(std::string_view name) const;
   const std::vector<std::pair<std::string, std::string>>& all_metadata() const { return metadata_; }
   std::optional<base::Duration> timeout() const { return timeout_; }
+  /// Removes `grpcgateway-accept`, by which a member knows that the certificate is a gateway's, and not the caller's.
+  void drop_mark_of_gateway();
 
  private:
   std::vector<std::pair<std::string, std::string>> metadata_;

@@ -137,10 +137,12 @@ void Gateway::answer(net::HttpExchangePtr exchange, const std::string& path) con
   if (!headers) return refuse(headers.error());
   if (headers->timeout() && *headers->timeout() <= kNoTime) return refuse({kDeadlineExceeded, "context deadline exceeded"});
   if (waits_for_others(method->path)) exchange->close_at_end_of_input();
+  const bool certified = passes_certificate_ && passes_certificate_(exchange->request());
+  if (certified) headers->drop_mark_of_gateway();
   net::HttpRequest request = exchange->take_request();
   GatewayCall::Parameters parameters{
       .server = server_, .method = *method, .types = types_of(method->path), .max_message = max_message_, .headers = *std::move(headers), .peer = std::move(request.peer),
-      .tls = std::move(request.tls)};
+      .tls = std::move(request.tls), .certified = certified};
   if (socket != nullptr) return call_over(*socket, *long_bodies_, std::move(exchange), std::move(parameters));
   if (method->kind == net::MethodKind::kBidiStream) return GatewayCall::start_stream(std::move(exchange), std::move(parameters), std::move(request.body));
   call_with(*long_bodies_, std::move(exchange), std::move(parameters), std::move(request.body));

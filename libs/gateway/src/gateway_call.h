@@ -52,6 +52,7 @@ class GatewayCall final : public net::GrpcCall, private net::Timer {
     CallHeaders headers;
     std::string peer;
     std::shared_ptr<const net::TlsPeer> tls;
+    bool certified = false;  ///< whether the call has the identity of the certificate
   };
 
   /// Answers a unary or server-streaming call whose request is `message`.
@@ -64,6 +65,7 @@ class GatewayCall final : public net::GrpcCall, private net::Timer {
   std::string_view metadata(std::string_view key) const override { return p_.headers.metadata(key); }
   void visit_metadata(const std::function<void(std::string_view, std::string_view)>& visit) const override;
   std::string_view peer() const override { return p_.peer; }
+  const net::TlsPeer* tls_peer() const override { return p_.certified ? p_.tls.get() : nullptr; }
   const net::TlsPeer* connection_tls() const override { return p_.tls.get(); }
   std::optional<base::Instant> deadline() const override { return deadline_; }
   base::Instant started_at() const override { return started_at_; }

@@ -322,6 +322,7 @@ void Server::Running::add_services(std::uint64_t seed) {
   grpc_.set_observer(grpc_metrics_.get());
   metrics_page_ = std::make_unique<MetricsPage>(basics, cluster, storage, *watch_, *grpc_metrics_, client_versions_, network_.get(), tls_, audit_log_.get());
   add_endpoints(http_, basics, cluster, storage, *metrics_page_, readers_);
+  gateway_.pass_on_certificates([this](const net::HttpRequest& request) { return certificate_names_caller(request, config_); });
   if (config_.enable_grpc_gateway) gateway_.add_to(http_);
   add_monitoring_endpoints(monitoring_, basics, cluster, storage, *metrics_page_, readers_);
   if (network_)

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include <etcdpp/api/http/endpoints.h>
 #include <etcdpp/net/clean_path.h>
 
 namespace etcdpp::server {
@@ -38,12 +39,16 @@ bool allows_host(const net::HttpRequest& request, const config::Config& config) 
   return request.tls != nullptr || allows(config.host_whitelist, host_name(request.header("host")));
 }
 
-/// A browser lets any page read from a WebSocket, so the member has to apply --cors itself. Other clients send no origin, or
-/// the address that they dial.
-bool allows_socket(const net::HttpRequest& request, const config::Config& config) {
+/// A browser names the page of each POST and WebSocket. Other clients send no origin, or the address that they dial.
+bool comes_from_page(const net::HttpRequest& request) {
   const std::string_view origin = request.header("origin");
   const std::string own = (request.tls != nullptr ? "https://" : "http://") + std::string(request.header("host"));
-  return origin.empty() || origin == own || allows(config.cors, origin);
+  return !origin.empty() && origin != own;
+}
+
+/// A browser lets any page read from a WebSocket, so the member has to apply --cors itself.
+bool allows_socket(const net::HttpRequest& request, const config::Config& config) {
+  return !comes_from_page(request) || allows(config.cors, request.header("origin"));
 }
 
 std::optional<net::HttpResponse> judge(const net::HttpRequest& request, const config::Config& config, const MemberState& member, base::Logger& logger) {
@@ -60,7 +65,7 @@ std::optional<net::HttpResponse> judge(const net::HttpRequest& request, const co
     return net::HttpResponse::text(403, "This member opens no WebSocket for a page whose origin --cors does not contain.\n");
   }
   if (request.tls && !request.tls->common_name.empty() && config.client_tls.client_cert_auth && config.enable_grpc_gateway &&
-      member.auth_enabled && request.path.starts_with("/v3/"))
+      !config.grpc_gateway_cert_auth && member.auth_enabled && request.path.starts_with("/v3/"))
     return net::HttpResponse::text(400, "CommonName of client sending a request against gateway will be ignored and not used as expected\n");
   if (request.method == "OPTIONS") return net::HttpResponse();
   return net::redirect_to_clean_path(request);
@@ -76,6 +81,11 @@ net::HttpHeaders headers_for(const net::HttpRequest& request, const config::Conf
 }
 
 }  // namespace
+
+bool certificate_names_caller(const net::HttpRequest& request, const config::Config& config) {
+  if (!config.grpc_gateway_cert_auth || !request.tls || request.tls->common_name.empty()) return false;
+  return !comes_from_page(request) || std::ranges::count(config.cors, request.header("origin")) != 0;
+}
 
 void restrict_browsers(net::HttpServer& server, const config::Config& config, const MemberState& member, base::Logger& logger) {
   server.set_interceptor([&config, &member, &logger](const net::HttpRequest& request) { return judge(request, config, member, logger); });

@@ -17,7 +17,7 @@ namespace etcdpp::server {
 /// both for the same site.
 ///
 /// While authentication is on, a JSON request with a certificate that names a user gets status 400: a browser would
-/// present that certificate for any page.
+/// present that certificate for any page. With --grpc-gateway-cert-auth, certificate_names_caller() decides instead.
 ///
 /// It also answers every OPTIONS request, which is what a browser sends first, and redirects paths such as
 /// "//health". The other arguments must outlive the server.

@@ -175,6 +175,8 @@ struct Config {
   /// A flag of etcdpp, not of etcd: "3.5" or "3.6" keeps the version of the cluster from rising above that version, so
   /// that members can return to such an etcd. Empty: no limit.
   std::string hold_cluster_version;
+  /// A flag of etcdpp, not of etcd: with --client-cert-auth, the certificate of a JSON client names its user too.
+  bool grpc_gateway_cert_auth = false;
 
   std::string effective_data_dir() const { return data_dir.empty() ? name + ".etcd" : data_dir; }
   std::string member_dir() const { return effective_data_dir() + "/member"; }

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <unordered_map>
+#include <utility>
 
 #include <etcdpp/net/grpc_server.h>
 #include <etcdpp/net/http1.h>
@@ -41,6 +43,10 @@ class Gateway {
   /// third.
   static std::size_t max_body(std::size_t max_message) { return max_message * 3 / 2; }
 
+  /// As in etcd, a call does not have the identity of the client's certificate (net::GrpcCall::tls_peer()). After this
+  /// function, it has if `may` says so of its request. Call it before add_to(). `may` runs in any I/O thread.
+  void pass_on_certificates(std::function<bool(const net::HttpRequest&)> may) { passes_certificate_ = std::move(may); }
+
   /// Registers everything below /v3/ and /v3beta/.
   void add_to(net::HttpServer& http) const;
 
@@ -51,6 +57,7 @@ class Gateway {
   const net::GrpcServer& server_;
   const std::size_t max_message_;
   std::unordered_map<std::string, std::string> methods_;  // "/v3/kv/put" → "/etcdserverpb.KV/Put"
+  std::function<bool(const net::HttpRequest&)> passes_certificate_;
 };
 
 }  // namespace etcdpp::gateway

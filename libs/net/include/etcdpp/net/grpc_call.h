@@ -76,8 +76,8 @@ class GrpcCall {
   /// The address of the client: "127.0.0.1:51234", "[::1]:51234", or "@" on a unix socket. It is valid as long as the
   /// call.
   virtual std::string_view peer() const = 0;
-  /// Null unless the call has come over its own connection with TLS. So a call of the JSON gateway never has the identity
-  /// of a certificate. The result is valid as long as the call.
+  /// Null unless the call has come over its own connection with TLS. A call of the JSON gateway has the identity of a
+  /// certificate only by Gateway::pass_on_certificates(). The result is valid as long as the call.
   virtual const TlsPeer* tls_peer() const { return nullptr; }
   /// The same for a log, which also wants to know it of a call of the JSON gateway. Never grant rights by it.
   virtual const TlsPeer* connection_tls() const { return tls_peer(); }

@@ -17,4 +17,8 @@ void add_endpoints(net::HttpServer& server, const Basics& basics, const Cluster&
 void add_monitoring_endpoints(net::HttpServer& server, const Basics& basics, const Cluster& cluster, const Storage& storage,
                               const MetricsPage& metrics, ReaderPool& readers);
 
+/// Whether the call of this JSON request has the identity of the client's certificate (--grpc-gateway-cert-auth). A
+/// browser presents its certificate for any page, so a page gets that identity only if --cors names it; "*" does not.
+bool certificate_names_caller(const net::HttpRequest& request, const config::Config& config);
+
 }  // namespace etcdpp::server
