@@ -11,6 +11,8 @@ etcdpp_add_library(proxy
     src/event_batch.cc
     src/shared_watches.cc
     src/trunk.cc
+    src/trunk_progress.cc
+    src/whole_revisions.cc
   DEPS etcdpp::base etcdpp::net
   PRIVATE_DEPS etcdpp::proto etcdpp::messages nlohmann_json::nlohmann_json)
 

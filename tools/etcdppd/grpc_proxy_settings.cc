@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <fstream>
-#include <iterator>
 #include <limits>
 #include <string_view>
 #include <utility>
@@ -15,7 +13,6 @@
 #include <etcdpp/base/env.h>
 #include <etcdpp/config/config.h>
 #include <etcdpp/member_tls/auto_tls.h>
-#include <etcdpp/net/certificates.h>
 
 #include "addresses.h"
 #include "subcommand.h"
@@ -90,17 +87,6 @@ base::Result<std::shared_ptr<net::Tls>> load_listen_tls(const config::Flags& fla
   return net::Tls::load(std::move(settings), logger);
 }
 
-/// A member takes a common name for a user. Each client without a token would be that user.
-base::Result<> refuse_common_name(const net::TlsFile& file) {
-  if (!file.given()) return {};
-  std::ifstream in(file.path);
-  ETCDPP_ASSIGN(const net::Certificates chain, net::parse_certificates(std::string(std::istreambuf_iterator(in), {})));
-  const std::string& name = chain.front().facts().common_name;
-  if (name.empty()) return {};
-  return refusal("cert has non empty Common Name (" + base::printable(name) + "): " + file.path +
-                 "; every client would act as that user, so --cert needs a certificate without one");
-}
-
 /// "unix:path" may lack its slashes. The path of any other URL is ignored.
 std::string endpoint_url(std::string text, bool tls) {
   for (const std::string scheme : {"unix:", "unixs:"}) {
@@ -115,10 +101,10 @@ base::Result<> find_members(const config::Flags& flags, ProxySettings& settings,
   tls.certificate = file_of(flags, "cert");
   tls.key = file_of(flags, "key");
   tls.trusted = file_of(flags, "cacert");
+  tls.why_no_common_name = "every client would act as that user, so --cert needs a certificate without one";
   tls.skip_verification = flags.boolean("insecure-skip-tls-verify");
   if (tls.skip_verification) logger.warn("with --insecure-skip-tls-verify, anybody can pose as a member");
   ETCDPP_ASSIGN(settings.proxy.client.tls, net::Tls::load(tls, logger));
-  ETCDPP_TRY(refuse_common_name(tls.certificate));
 
   std::vector<std::string>& urls = settings.proxy.endpoints;
   ETCDPP_ASSIGN(const std::vector<Discovered> members, discover_members(flags, tls, logger));
@@ -224,7 +210,7 @@ std::vector<config::FlagSpec> grpc_proxy_flags() {
       {"resolver-prefix", 0, kText, "", "the proxies that share this prefix register there, and list each other"},
       {"resolver-ttl", 0, kInt, "0", "the seconds for which a registration outlives its proxy"},
       {"max-send-bytes", 0, kInt, "1572864", "the largest request"},
-      {"max-recv-bytes", 0, kInt, "2147483647", "the largest answer"},
+      {"max-recv-bytes", 0, kInt, "2147483647", "the largest answer; watch responses come in parts instead"},
       {"max-concurrent-streams", 0, kInt, "4294967295", "the most calls on one connection of a client"},
       {"grpc-keepalive-min-time", 0, kDuration, "5s", "the least time between the pings of a client"},
       {"grpc-keepalive-interval", 0, kDuration, "2h0m0s", "the silence after which a client gets a ping"},

@@ -14,8 +14,8 @@ namespace {
 namespace pb = etcdserverpb;
 
 constexpr std::int64_t kNoWatcher = -1;
-/// Every member accepts a request of this size. A larger one could end the stream that other clients use too.
-constexpr std::size_t kLargestCreation = 500 * 1024;
+/// Every member accepts a request of this size. A larger one could end a stream that other clients use too.
+constexpr std::size_t kLargestSharedCreation = 500 * 1024;
 constexpr std::size_t kMostForMember = 16u << 20;
 /// More than a response has besides its events.
 constexpr std::size_t kResponseHead = 128;
@@ -49,15 +49,22 @@ void ClientStream::create(pb::WatchCreateRequest request) {
   if (context.stats.watchers >= kMostWatchers || trunk_->pending_bytes() > kMostForMember) {
     return fail({net::StatusCode::kUnavailable, "the proxy has too many watchers, or too many wait for the member"});
   }
-  auto watcher = std::make_unique<Watcher>(
-      Watcher{static_cast<Subscriber&>(*this), {}, request.start_revision(), request.fragment(), request.watch_id()});
+  auto watcher = std::make_unique<Watcher>(Watcher{.subscriber = static_cast<Subscriber&>(*this),
+                                                   .subject = {},
+                                                   .start_revision = request.start_revision(),
+                                                   .fragment = request.fragment(),
+                                                   .progress_notify = request.progress_notify(),
+                                                   .id = request.watch_id()});
+  request.clear_progress_notify();
   request.clear_start_revision();
   request.clear_fragment();
   request.clear_watch_id();
   if (request.key().empty()) request.set_key(std::string(1, '\0'));
   context.keys.enter(*request.mutable_key(), *request.mutable_range_end());
   watcher->subject = request.SerializeAsString();
-  if (const net::Status status = check_size(watcher->subject, kLargestCreation); !status.ok()) return fail(status);
+  if (const net::Status status = check_size(watcher->subject, context.max_request_bytes); !status.ok())
+    return fail(status);
+  if (watcher->subject.size() > kLargestSharedCreation) leave_shared_trunk();
   creating_ = std::move(watcher);
   trunk_->attach(*creating_);
   call_.pause_receiving(true);
@@ -81,6 +88,19 @@ void ClientStream::erase(Watcher& watcher) {
   watchers_.erase(id);
 }
 
+void ClientStream::leave_shared_trunk() {
+  if (!trunk_->is_shared()) return;
+  const std::shared_ptr<Trunk> shared = std::exchange(trunk_, trunk_->make_private());
+  shared->forget(*this);
+  for (const auto& [id, watcher] : watchers_) {
+    shared->remove(*watcher);
+    detached_.insert(id);
+  }
+  if (!creating_) return;
+  shared->remove(*creating_);
+  trunk_->attach(*creating_);
+}
+
 void ClientStream::go_on_soon() {
   // The object lives as long as its call is not done.
   call_.executor().post([call = call_.ref(), this] {
@@ -89,6 +109,8 @@ void ClientStream::go_on_soon() {
 }
 
 void ClientStream::go_on() {
+  if (evicted_) leave_shared_trunk();
+  if (!crowded()) trunk_->resume();
   if (!crowded() && !detached_.empty()) {
     // In this order, watchers that have stopped at the same event get the same feed.
     std::vector<Watcher*> resuming;
@@ -152,6 +174,10 @@ void ClientStream::on_ended(Watcher& watcher, const pb::WatchResponse& response)
 void ClientStream::on_detached(Watcher& watcher) {
   if (detached_.empty() && !crowded()) go_on_soon();
   detached_.insert(watcher.id);
+}
+
+void ClientStream::on_evicted() {
+  if (!std::exchange(evicted_, true)) go_on_soon();
 }
 
 bool ClientStream::on_progress(const pb::ResponseHeader& header) {

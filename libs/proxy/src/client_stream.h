@@ -32,6 +32,8 @@ class ClientStream final : public net::GrpcStream, private Subscriber {
   void cancel_watcher(std::int64_t id);
   void erase(Watcher& watcher);
   void send(etcdserverpb::WatchResponse response, std::int64_t id);
+  /// Detaches all watchers, which go_on() then attaches to a private trunk.
+  void leave_shared_trunk();
   /// Goes on outside of the trunk's functions: with the next request, and with detached watchers.
   void go_on_soon();
   void go_on();
@@ -43,11 +45,13 @@ class ClientStream final : public net::GrpcStream, private Subscriber {
   void on_ended(Watcher& watcher, const etcdserverpb::WatchResponse& response) override;
   bool crowded() const override { return call_.pending_send_bytes() > kAhead; }
   void on_detached(Watcher& watcher) override;
+  void on_evicted() override;
   bool on_progress(const etcdserverpb::ResponseHeader& header) override;
   void fail(const net::Status& status) override { call_.finish(status); }
 
   net::GrpcCall& call_;
-  const std::shared_ptr<Trunk> trunk_;
+  std::shared_ptr<Trunk> trunk_;
+  bool evicted_ = false;
   std::unique_ptr<Watcher> creating_;
   std::unordered_map<std::int64_t, std::unique_ptr<Watcher>> watchers_;
   std::set<std::int64_t> detached_;

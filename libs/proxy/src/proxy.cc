@@ -19,9 +19,10 @@ struct Proxy::Parts {
   Parts(net::IoThread& thread, Options options)
       : upstream(thread, std::move(options)),
         http(thread, upstream.options.client.tls),
-        watches(thread, upstream.keys, upstream.options.max_send_bytes,
+        watches(thread, upstream.keys, upstream.options,
                 [this](const net::HttpHeaders& authority, net::GrpcClientHandler& handler) {
-                  return upstream.client.start({std::string(kWatchPath), authority}, handler);
+                  return upstream.client.start({std::string(kWatchPath), authority, {}, kLargestWatchResponse},
+                                               handler);
                 }) {}
 
   Upstream upstream;

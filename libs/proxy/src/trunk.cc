@@ -11,10 +11,6 @@ namespace pb = etcdserverpb;
 
 constexpr std::int64_t kAllWatchers = -1;
 constexpr base::Duration kBeforeReopening = std::chrono::milliseconds(200);
-constexpr base::Duration kBetweenProgressRequests = std::chrono::milliseconds(100);
-constexpr base::Duration kProgressPatience = std::chrono::seconds(5);
-/// No member has more answers than this in its queue.
-constexpr std::uint64_t kMostQueuedAnswers = 1024;
 
 /// The set changes while its watchers are told something.
 std::vector<Watcher*> watchers_of(const Feed& feed) {
@@ -22,6 +18,12 @@ std::vector<Watcher*> watchers_of(const Feed& feed) {
 }
 
 }  // namespace
+
+std::shared_ptr<Trunk> Trunk::make_private() const {
+  auto trunk = std::make_shared<Trunk>(context_, authority_, Kind::kPrivate);
+  trunk->header_ = header_;
+  return trunk;
+}
 
 // Feeds.
 
@@ -43,6 +45,7 @@ void Trunk::attach(Watcher& watcher) {
 void Trunk::remove(Watcher& watcher) {
   Feed* const feed = std::exchange(watcher.feed, nullptr);
   if (feed == nullptr) return;
+  watcher.next_revision = std::max(watcher.next_revision, feed->next_revision);
   feed->watchers.erase(&watcher);
   // A feed whose creation is under way is dropped when the answer comes.
   if (feed->watchers.empty() && (feed->created || broken_)) drop(*feed);
@@ -63,12 +66,19 @@ Feed& Trunk::add_feed(const std::string& subject, std::int64_t start_revision) {
 }
 
 void Trunk::send_creation(Feed& feed) {
-  if (!stream_) stream_ = context_.open(authority_, *this);
+  if (!stream_) {
+    stream_ = context_.open(authority_, *this);
+    stream_->pause_reading(paused_);
+    send_progress_request();  // see Progress
+  }
   pb::WatchRequest request;
   pb::WatchCreateRequest& creation = *request.mutable_create_request();
   (void)creation.ParseFromString(feed.subject);
   creation.set_start_revision(feed.start_revision);
   creation.set_watch_id(feed.id);
+  creation.set_fragment(context_.asks_for_fragments);
+  // These notices also come when polls get no answer, or a worthless one.
+  creation.set_progress_notify(true);
   stream_->send(request.SerializeAsString());
   unanswered_.push_back(feed.id);
   feed.earlier_requests = progress_requests_;
@@ -105,18 +115,39 @@ void Trunk::merge(Feed& from, Feed& into) {
 // Answers.
 
 void Trunk::on_answer(std::string message) {
+  if (paused_) return unread_.push_back(std::move(message));
+  process(std::move(message));
+}
+
+void Trunk::resume() {
+  if (!std::exchange(paused_, false)) return;
+  while (!paused_ && !unread_.empty()) {
+    std::string message = std::move(unread_.front());
+    unread_.pop_front();
+    process(std::move(message));
+  }
+  if (!paused_ && stream_) stream_->pause_reading(false);
+}
+
+void Trunk::process(std::string message) {
   pb::WatchResponse response;
   if (!response.ParseFromString(std::exchange(message, {}))) {
     return on_end({net::StatusCode::kInternal, "the member's answer is malformed"});
   }
   if (response.header().revision() >= header_.revision()) header_ = response.header();
+  const bool about_progress = !response.created() && response.watch_id() == kAllWatchers;
+  if (progress_ == Progress::kUnknown) {
+    on_first_answer(about_progress);
+    if (about_progress) return;
+  }
+  if (about_progress) return on_progress(response.header());
   if (response.created()) return on_created(response);
-  if (response.watch_id() == kAllWatchers) return on_progress(response.header());
   const auto found = feeds_.find(response.watch_id());
   if (found == feeds_.end() || !found->second.created) return;
   if (response.canceled()) return on_cancelled(found->second, response);
   if (response.events().empty()) return on_notice(found->second, response);
-  on_events(found->second, response);
+  found->second.fragments.regroup(response);
+  if (!response.events().empty()) on_events(found->second, response);
 }
 
 void Trunk::on_created(const pb::WatchResponse& response) {
@@ -170,7 +201,7 @@ void Trunk::on_events(Feed& feed, pb::WatchResponse& response) {
   // This is decided first, so that a client with many watchers of this feed does not crowd itself.
   for (Watcher* watcher : watchers_of(feed)) {
     const std::size_t first = batch.first_from(watcher->next_revision);
-    if (first == batch.size() || !watcher->subscriber.crowded()) continue;
+    if (first == batch.size() || !is_shared() || !watcher->subscriber.crowded()) continue;
     watcher->next_revision = batch.revision(first);
     detach(*watcher);
   }
@@ -182,6 +213,10 @@ void Trunk::on_events(Feed& feed, pb::WatchResponse& response) {
     watcher->subscriber.on_events(*watcher, response.header(), batch, first);
     delivered += batch.size() - first;
   }
+  if (!is_shared() && delivered > 0 && (*feed.watchers.begin())->subscriber.crowded()) {
+    paused_ = true;
+    stream_->pause_reading(true);
+  }
   context_.stats.saved_events += delivered - std::min(delivered, batch.size());
   feed.next_revision = std::max(feed.next_revision, batch.last_revision() + 1);
   if (feed.watchers.empty() || batch.last_revision() >= response.header().revision()) share(feed);
@@ -192,7 +227,9 @@ void Trunk::on_notice(Feed& feed, const pb::WatchResponse& response) {
   feed.next_revision = std::max(feed.next_revision, revision + 1);
   for (const Watcher* watcher : feed.watchers) {
     const bool begun = watcher->start_revision <= revision && watcher->next_revision <= revision + 1;
-    if (begun && !watcher->subscriber.crowded()) watcher->subscriber.on_notice(*watcher, response);
+    if (begun && watcher->progress_notify && !watcher->subscriber.crowded()) {
+      watcher->subscriber.on_notice(*watcher, response);
+    }
   }
   share(feed);
 }
@@ -200,8 +237,8 @@ void Trunk::on_notice(Feed& feed, const pb::WatchResponse& response) {
 void Trunk::on_cancelled(Feed& feed, const pb::WatchResponse& response) {
   const std::int64_t compacted = response.compact_revision();
   for (Watcher* watcher : watchers_of(feed)) {
-    // A watcher that has joined later may need nothing of what is compacted.
-    if (compacted > feed.next_revision && watcher->next_revision >= compacted) {
+    // A watcher may need nothing of what is compacted: it has joined later, or the feed is known to be further.
+    if (compacted > feed.start_revision && std::max(watcher->next_revision, feed.next_revision) >= compacted) {
       detach(*watcher);
     } else {
       watcher->feed = nullptr;
@@ -211,56 +248,13 @@ void Trunk::on_cancelled(Feed& feed, const pb::WatchResponse& response) {
   drop(feed);  // etcd keeps a compacted watcher until it is cancelled
 }
 
-// Progress.
-
-void Trunk::request_progress(Subscriber& subscriber) {
-  progress_wanted_[&subscriber] = {progress_requests_, context_.thread.now() + kProgressPatience};
-  if (!armed()) ask_for_progress();
-}
-
-void Trunk::ask_for_progress() {
-  std::erase_if(progress_wanted_, [this](const auto& one) { return one.second.given_up_at <= context_.thread.now(); });
-  if (progress_wanted_.empty() || !stream_) return;
-  pb::WatchRequest request;
-  request.mutable_progress_request();
-  stream_->send(request.SerializeAsString());
-  ++progress_requests_;
-  progress_settled_ = std::max(progress_settled_ + kMostQueuedAnswers, progress_requests_) - kMostQueuedAnswers;
-  context_.thread.arm(*this, context_.thread.now() + kBetweenProgressRequests);
-}
-
-void Trunk::on_progress(const pb::ResponseHeader& header) {
-  // etcd may confirm a creation before it sends an older answer. That answer must not count for the new feed, whose
-  // events from the past are still to come.
-  const std::int64_t revision = header.revision();
-  for (const auto& [id, feed] : feeds_) {
-    if (feed.created && feed.created_at < revision)
-      progress_settled_ = std::max(progress_settled_, feed.earlier_requests);
-  }
-  ++progress_settled_;
-  for (auto next = feeds_.begin(); next != feeds_.end();) {
-    Feed& feed = (next++)->second;
-    if (!feed.created || progress_settled_ <= feed.earlier_requests) continue;
-    feed.next_revision = std::max(feed.next_revision, revision + 1);
-    if (feed.start_revision <= revision) share(feed);
-  }
-  std::erase_if(progress_wanted_, [&](const auto& one) {
-    return one.second.earlier_requests < progress_requests_ && one.first->on_progress(header);
-  });
-  Timer::cancel();
-  ask_for_progress();
-}
-
-bool Trunk::has_reached(const Watcher& watcher, std::int64_t revision) const {
-  if (watcher.feed == nullptr) return false;
-  return std::max(watcher.next_revision, watcher.feed->next_revision) == revision + 1;
-}
-
 // The end of the stream.
 
 void Trunk::on_end(const net::Status& status) {
   stream_.reset();
   broken_ = true;
+  unread_.clear();
+  progress_ = Progress::kUnknown;
   unanswered_.clear();
   shared_.clear();
   progress_settled_ = progress_requests_;
@@ -272,6 +266,8 @@ void Trunk::on_end(const net::Status& status) {
   const bool nobody = status.message == "etcdserver: no leader" || status.message == net::GrpcClient::kNotSent;
   const bool passing = status.code == net::StatusCode::kUnavailable || status.code == net::StatusCode::kCancelled;
   const bool goes_on = passing && !(demands_leader && nobody);
+  // A message was too large, for example, and nothing says whose it was.
+  const bool evicts = is_shared() && status.code == net::StatusCode::kResourceExhausted;
 
   const std::map<std::int64_t, Feed> old = std::exchange(feeds_, {});
   context_.stats.upstream_watchers -= old.size();
@@ -281,6 +277,8 @@ void Trunk::on_end(const net::Status& status) {
       watcher->next_revision = std::max(watcher->next_revision, feed.next_revision);
       if (goes_on) {
         attach(*watcher);
+      } else if (evicts) {
+        watcher->subscriber.on_evicted();
       } else {
         watcher->subscriber.fail(status.ok() ? net::Status{net::StatusCode::kUnavailable, "the member has left"}
                                              : status);

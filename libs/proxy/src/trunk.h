@@ -14,6 +14,7 @@
 #include <etcdpp/proxy/proxy.h>
 
 #include "watcher.h"
+#include "whole_revisions.h"
 
 namespace etcdpp::proxy {
 
@@ -32,6 +33,7 @@ struct Feed {
   std::uint64_t earlier_requests = 0;
   /// The id of a feed that begins in the future, which this one shall replace.
   std::int64_t replaces = 0;
+  WholeRevisions fragments{};
 };
 
 /// What all trunks use.
@@ -40,32 +42,46 @@ struct TrunkContext {
 
   net::IoThread& thread;
   const KeyNamespace& keys;
+  /// A larger request of a client is refused.
+  std::size_t max_request_bytes;
   /// The size from which a response is divided for a watcher that allows it.
   std::size_t fragment_bytes;
+  /// Whether members are asked to divide large responses. That saves memory here, but costs etcd time.
+  bool asks_for_fragments;
   /// Opens a Watch stream to a member.
   Open open;
   SharingStats stats{};
 };
 
-/// One Watch stream to a member, which serves all clients that have the same token. Clients with different tokens
-/// therefore never share anything.
+/// One Watch stream to a member. A shared trunk serves all clients without a token, and a private one serves one
+/// client.
 ///
 /// - Each new watcher gets a feed of its own. So the member checks every request with the present permissions.
 /// - A feed is merged into another one with the same subject, if that one is up to date and has passed no revision that
 ///   the first still has to deliver. Each watcher knows its next revision, so none gets an event twice.
-/// - The stream is never paused. If a client is too slow, its watchers are detached at the first event that they cannot
-///   take. Later they continue from there, out of the member's history. The same happens when the stream breaks.
+/// - When the stream breaks, the watchers continue from there, out of the member's history. The trunk polls the
+///   member's progress, so that those of quiet keys need no history that has been compacted since their last event.
+/// - A shared trunk is never paused. If a client is too slow, its watchers are detached at the first event that they
+///   cannot take, and continue later. A private trunk is paused instead: the member would judge a new feed, and the
+///   client's token may have expired by then.
 /// - A member answers no request for progress while a watcher of the stream begins in the future. So such a feed is
 ///   replaced by one that begins now.
 class Trunk final : private net::GrpcClientHandler, private net::Timer {
  public:
-  Trunk(TrunkContext& context, net::HttpHeaders authority) : context_(context), authority_(std::move(authority)) {}
+  enum class Kind { kShared, kPrivate };
+
+  Trunk(TrunkContext& context, net::HttpHeaders authority, Kind kind)
+      : context_(context), authority_(std::move(authority)), kind_(kind) {}
   ~Trunk() override { context_.stats.upstream_watchers -= feeds_.size(); }
 
   /// Asks the member for a new watcher, or lets a detached one continue.
   void attach(Watcher& watcher);
-  /// Call this before a watcher is destroyed.
+  /// Call this before a watcher is destroyed, or attached to another trunk.
   void remove(Watcher& watcher);
+  /// Call this when a client is no longer crowded.
+  void resume();
+  /// An empty trunk for a client that leaves this one.
+  std::shared_ptr<Trunk> make_private() const;
   /// Asks the member for its progress, and gives the answer to Subscriber::on_progress(). The answer to a request that
   /// was sent before this call does not count.
   void request_progress(Subscriber& subscriber);
@@ -74,6 +90,7 @@ class Trunk final : private net::GrpcClientHandler, private net::Timer {
   /// During on_progress(): whether the watcher has got all events up to this revision, and no later one.
   bool has_reached(const Watcher& watcher, std::int64_t revision) const;
 
+  bool is_shared() const { return kind_ == Kind::kShared; }
   TrunkContext& context() const { return context_; }
   /// The newest header that the member has sent.
   const etcdserverpb::ResponseHeader& header() const { return header_; }
@@ -85,6 +102,14 @@ class Trunk final : private net::GrpcClientHandler, private net::Timer {
     std::uint64_t earlier_requests;
     base::Instant given_up_at;
   };
+  /// What the member's answers about progress are worth. Older versions of etcd answer at once, also while events are
+  /// still to come. Only they answer on a stream without watchers, so each stream begins with such a request.
+  enum class Progress { kUnknown, kExact, kHasty };
+  struct PollTimer final : net::Timer {
+    explicit PollTimer(Trunk& owner) : trunk(owner) {}
+    void on_timer() override { trunk.poll(); }
+    Trunk& trunk;
+  };
 
   Feed& add_feed(const std::string& subject, std::int64_t start_revision);
   void send_creation(Feed& feed);
@@ -95,21 +120,35 @@ class Trunk final : private net::GrpcClientHandler, private net::Timer {
   void merge(Feed& from, Feed& into);
 
   void on_answer(std::string message) override;
+  void process(std::string message);
   void on_created(const etcdserverpb::WatchResponse& response);
   void on_refused(Feed& feed, const etcdserverpb::WatchResponse& response);
   void on_events(Feed& feed, etcdserverpb::WatchResponse& response);
   void on_notice(Feed& feed, const etcdserverpb::WatchResponse& response);
   void on_cancelled(Feed& feed, const etcdserverpb::WatchResponse& response);
-  void on_progress(const etcdserverpb::ResponseHeader& header);
-  void ask_for_progress();
   void on_end(const net::Status& status) override;
   void on_timer() override;
 
+  // These are in trunk_progress.cc.
+  void ask_for_progress();
+  void send_progress_request();
+  /// Sends a request whose answer is awaited.
+  void count_progress_request();
+  void on_first_answer(bool about_progress);
+  void poll_later();
+  void poll();
+  void on_progress(const etcdserverpb::ResponseHeader& header);
+  /// Returns false if a feed stays behind, because the answer may be older than it.
+  bool advance_feeds(std::int64_t revision);
+
   TrunkContext& context_;
   const net::HttpHeaders authority_;
+  const Kind kind_;
   std::unique_ptr<net::GrpcClientCall> stream_;  // null before the first feed, and for a while after a failure
   bool broken_ = false;                          // the timer opens the stream again
   etcdserverpb::ResponseHeader header_;
+  bool paused_ = false;
+  std::deque<std::string> unread_;  // what the window of the paused stream has still let through
 
   std::int64_t last_id_ = 0;
   std::map<std::int64_t, Feed> feeds_;
@@ -117,6 +156,8 @@ class Trunk final : private net::GrpcClientHandler, private net::Timer {
   std::unordered_map<std::string, Feed*> shared_;  // by subject
   std::int64_t resuming_ = 0;                      // the feed that the last detached watcher has got
 
+  Progress progress_ = Progress::kUnknown;
+  PollTimer poll_timer_{*this};
   // A member may drop a request for progress, and an answer does not say to which request it belongs.
   std::unordered_map<Subscriber*, ProgressWish> progress_wanted_;
   std::uint64_t progress_requests_ = 0;

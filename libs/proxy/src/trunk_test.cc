@@ -1,268 +1,309 @@
 #include "trunk.h"
 
 #include <algorithm>
-#include <deque>
+#include <array>
 #include <list>
-#include <map>
 #include <vector>
 
 #include <doctest/doctest.h>
 
-#include <etcdpp/base/random.h>
+#include "client_testing.h"
+#include "shared_watches.h"
 
 namespace etcdpp::proxy {
 namespace {
 
-namespace pb = etcdserverpb;
-
-/// A member with the liberties of etcd: it takes requests late, lets watchers catch up at their own pace, drops
-/// requests for progress, and has one queue for confirmations and another for all else.
-struct ModelMember {
-  struct Stream final : net::GrpcClientCall {
-    explicit Stream(ModelMember& owner) : member(owner) {}
-    void send(std::string_view message) override {
-      REQUIRE(member.requests.emplace_back().ParseFromString(std::string(message)));
-    }
-    void end() override {}
-    std::size_t pending_bytes() const override { return 0; }
-    void pause_reading(bool) override {}
-    ModelMember& member;
-  };
-  struct Cursor {
-    std::string key;
-    std::int64_t start, next;
-  };
-
-  std::int64_t revision() const { return static_cast<std::int64_t>(history.size()) - 1; }
-  pb::WatchResponse response(std::int64_t id) const {
-    pb::WatchResponse made;
-    made.mutable_header()->set_revision(revision());
-    made.set_watch_id(id);
-    return made;
-  }
-
-  void take_request() {
-    if (requests.empty()) return;
-    const pb::WatchRequest request = requests.front();
-    requests.pop_front();
-    if (request.has_create_request()) {
-      const pb::WatchCreateRequest& creation = request.create_request();
-      const std::int64_t start = creation.start_revision();
-      cursors[creation.watch_id()] = {creation.key(), start, start == 0 ? revision() + 1 : start};
-      confirmations.emplace_back(response(creation.watch_id())).set_created(true);
-    } else if (request.has_cancel_request()) {
-      cursors.erase(request.cancel_request().watch_id());
-    } else if (!cursors.empty() && std::ranges::all_of(cursors, [this](const auto& one) {
-                 return one.second.next > revision() && one.second.start <= revision();
-               })) {
-      others.push_back(response(-1));
-    }
-  }
-
-  void advance(base::Random& random) {
-    for (auto& [id, cursor] : cursors) {
-      pb::WatchResponse events = response(id);
-      for (auto count = random.below(6); count > 0 && cursor.next <= revision(); --count, ++cursor.next) {
-        if (history[static_cast<std::size_t>(cursor.next)] != cursor.key) continue;
-        events.add_events()->mutable_kv()->set_mod_revision(cursor.next);
-      }
-      if (!events.events().empty()) others.push_back(events);
-    }
-  }
-
-  void deliver(base::Random& random) {
-    const auto unconfirmed = [this](const pb::WatchResponse& one) {
-      return one.watch_id() == others.front().watch_id();
-    };
-    const bool confirm = others.empty() || std::ranges::any_of(confirmations, unconfirmed) || random.one_in(2);
-    std::deque<pb::WatchResponse>& queue = confirm ? confirmations : others;
-    if (queue.empty()) return;
-    const std::string message = queue.front().SerializeAsString();
-    queue.pop_front();
-    handler->on_answer(message);
-  }
-
-  void break_stream() {
-    requests.clear();
-    confirmations.clear();
-    others.clear();
-    cursors.clear();
-    if (handler != nullptr) std::exchange(handler, nullptr)->on_end({net::StatusCode::kUnavailable, "gone"});
-  }
-
-  std::vector<std::string> history{"", ""};  // the key that each revision has changed
-  net::GrpcClientHandler* handler = nullptr;
-  std::deque<pb::WatchRequest> requests;
-  std::deque<pb::WatchResponse> confirmations, others;
-  std::map<std::int64_t, Cursor> cursors;
-};
-
-/// A client with one watcher. It compares all that it gets with the member's history.
-struct CheckingClient final : Subscriber {
-  CheckingClient(Trunk& shared, const ModelMember& model, const std::string& watched, std::int64_t start)
-      : trunk(shared), member(model), key(watched), watcher{*this, {}, start} {
-    pb::WatchCreateRequest subject;
-    subject.set_key(key);
-    watcher.subject = subject.SerializeAsString();
-    trunk.attach(watcher);
-  }
-  ~CheckingClient() {
-    trunk.forget(*this);
-    trunk.remove(watcher);
-  }
-
-  /// The revision of the next event that the client must get, or a future one.
-  std::int64_t awaited() const {
-    std::int64_t revision = from;
-    while (revision <= member.revision() && member.history[static_cast<std::size_t>(revision)] != key) ++revision;
-    return revision;
-  }
-
-  void on_created(Watcher&, pb::WatchResponse response) override {
-    REQUIRE(from == 0);
-    from = watcher.start_revision != 0 ? watcher.start_revision : response.header().revision() + 1;
-  }
-  void on_events(const Watcher&, const pb::ResponseHeader&, const EventBatch& batch, std::size_t first) override {
-    REQUIRE_FALSE(slow);
-    for (; first < batch.size(); ++first) {
-      REQUIRE(batch.revision(first) == awaited());
-      from = batch.revision(first) + 1;
-    }
-  }
-  bool on_progress(const pb::ResponseHeader& header) override {
-    if (!trunk.has_reached(watcher, header.revision())) return false;
-    REQUIRE(awaited() > header.revision());
-    progress = header.revision();
-    return true;
-  }
-  bool crowded() const override { return slow; }
-  void on_detached(Watcher&) override { detached = true; }
-  void on_notice(const Watcher&, const pb::WatchResponse&) override {}
-  void on_ended(Watcher&, const pb::WatchResponse&) override { FAIL("the watcher has ended"); }
-  void fail(const net::Status& status) override { FAIL(status.message); }
-
-  void catch_up() {
-    slow = false;
-    if (std::exchange(detached, false)) trunk.attach(watcher);
-  }
-
-  Trunk& trunk;
-  const ModelMember& member;
-  const std::string key;
-  Watcher watcher;
-  std::int64_t from = 0, progress = 0;
-  bool slow = false, detached = false;
-};
-
+/// The proxy between a model of a member and checking clients.
 struct TrunkWorld {
-  explicit TrunkWorld(std::uint64_t seed) : random(seed) {}
-
-  void pass_time() {
-    clock.advance(std::chrono::milliseconds(50));
+  explicit TrunkWorld(std::uint64_t seed, bool fragments = false)
+      : random(seed),
+        watches(thread, keys, {.client = {.max_receive_message = fragments ? 1000 : kLargestWatchResponse}},
+                [this](const net::HttpHeaders&, net::GrpcClientHandler& handler) {
+                  return std::make_unique<ModelStream>(member, handler);
+                }) {}
+  TrunkWorld(const TrunkWorld&) = delete;
+  TrunkWorld& operator=(const TrunkWorld&) = delete;
+  ~TrunkWorld() {
+    for (CheckingClient& client : clients) client.leave();
     thread.step({});
   }
+
+  CheckingClient& add_client() { return clients.emplace_back(thread, member, watches.trunk_for(authority)); }
+  CheckingClient& add_client(const std::string& key, std::int64_t start) {
+    CheckingClient& client = add_client();
+    client.create({key, start});
+    return client;
+  }
+  std::vector<CheckingClient*> present() {
+    std::vector<CheckingClient*> all;
+    for (CheckingClient& client : clients) {
+      if (!client.done()) all.push_back(&client);
+    }
+    return all;
+  }
+  std::size_t member_watchers() const {
+    std::size_t count = 0;
+    for (const ModelStream* stream : member.streams) count += stream->watchers();
+    return count;
+  }
+
+  void pass_time(int milliseconds) {
+    clock.advance(std::chrono::milliseconds(milliseconds));
+    thread.step({});
+  }
+  /// Everybody does all that there is to do, for more than two intervals of the polls.
   void settle() {
-    for (int i = 0; i < 8; ++i) pass_time();
-    for (int i = 0; i < 3000; ++i) {
-      member.take_request();
-      if (i % 16 == 0) member.advance(random);
-      member.deliver(random);
+    member.lag = 0;
+    for (int round = 0; round < 10; ++round) {
+      pass_time(300);
+      if (round == 8 && member.hasty) std::ranges::for_each(member.streams, &ModelStream::notify);
+      for (bool busy = true; std::exchange(busy, false);) {
+        for (ModelStream* stream : member.streams) {
+          while (stream->advance(random) || stream->take_request() || stream->deliver(random.one_in(2))) busy = true;
+        }
+      }
     }
   }
-  void add_client(const std::string& key, std::int64_t start) { clients.emplace_back(trunk, member, key, start); }
+  void end_streams(net::StatusCode code) {
+    for (ModelStream* stream : std::vector(member.streams)) stream->fail(code);
+  }
+  /// The next member may be behind.
+  void restart() {
+    end_streams(net::StatusCode::kUnavailable);
+    member.lag = 0;
+    member.lag = std::min(pick(3), member.revision() - std::max<std::int64_t>(member.compacted, 1));
+  }
+  /// Compacts all but what a slow client has not got. That ends no watcher of a member.
+  void compact_what_is_delivered() {
+    settle();
+    std::int64_t revision = member.revision();
+    for (const CheckingClient* client : present()) {
+      if (!client->slow()) continue;
+      if (client->creating()) return;
+      for (const auto& [id, watch] : client->watches) revision = std::min(revision, watch.from);
+    }
+    member.compacted = std::max(member.compacted, revision);
+  }
 
-  void do_something() {
-    const std::string key = random.one_in(2) ? "a" : "b";
-    const auto place = static_cast<std::ptrdiff_t>(clients.empty() ? 0 : random.below(clients.size()));
-    const auto client = std::next(clients.begin(), place);
-    const std::uint64_t what = random.below(100);
-    if (what < 3) {
-      member.history.push_back(key);
-    } else if (what < 7 && clients.size() < 8) {
-      const auto start = 1 + static_cast<std::int64_t>(random.below(member.history.size() + 2));
-      add_client(key, random.one_in(2) ? 0 : start);
-    } else if (what < 22 && !clients.empty()) {
-      if (what < 10) clients.erase(client);
-      if (what == 10) client->slow = true;
-      if (what > 10 && what < 14) client->catch_up();
-      if (what >= 14 && client->watcher.created) trunk.request_progress(*client);
-    } else if (what < 30) {
-      if (random.one_in(30)) member.break_stream();
-      pass_time();
-    } else if (what < 45) {
-      member.advance(random);
-    } else if (what < 75) {
-      member.take_request();
+  std::int64_t pick(std::int64_t below) {
+    return static_cast<std::int64_t>(random.below(static_cast<std::uint64_t>(below)));
+  }
+  void move_client() {
+    const std::vector<CheckingClient*> all = present();
+    if (all.empty() || (all.size() < 5 && random.one_in(10))) return void(add_client());
+    CheckingClient& client = *all[random.below(all.size())];
+    const std::int64_t what = pick(30), oldest = std::max<std::int64_t>(member.compacted, 1);
+    if (what < 8) {
+      const std::int64_t start = random.one_in(2) ? 0 : oldest + pick(member.revision() - oldest + 4);
+      // Nothing ever changes the key "quiet".
+      client.create({std::array{"a", "a", "b", "quiet"}[random.below(4)], start, random.one_in(3)});
+    } else if (what < 10) {
+      client.cancel_oldest();
+    } else if (what < 11) {
+      client.leave();
+    } else if (what < 18) {
+      client.set_slow(what < 14);
+    } else if (what < 24) {
+      client.request_progress();
+    }
+  }
+  void move_member() {
+    if (member.streams.empty()) return;
+    ModelStream& stream = *member.streams[random.below(member.streams.size())];
+    const std::int64_t what = pick(50);
+    if (what == 0) {
+      stream.notify();
+    } else if (what < 10) {
+      stream.advance(random);
+    } else if (what < 28) {
+      stream.take_request();
     } else {
-      member.deliver(random);
+      stream.deliver(random.one_in(2));
+    }
+  }
+  /// Clients and member do something that ends no watcher.
+  void move() {
+    const std::int64_t what = pick(100);
+    if (what < 3) {
+      member.history.push_back({random.one_in(2) ? "a" : "b", 1 + pick(3)});
+    } else if (what < 15) {
+      move_client();
+    } else if (what < 20) {
+      member.lag = std::max<std::int64_t>(member.lag - pick(2), 0);
+      pass_time(100);
+    } else {
+      move_member();
+    }
+  }
+
+  /// Every watcher that is left gets all its events, and every client its progress. Returns the number of events.
+  int check_the_end() {
+    for (CheckingClient* client : present()) client->set_slow(false);
+    member.history.resize(member.history.size() + 4);
+    settle();
+    for (CheckingClient* client : present()) client->request_progress();
+    settle();
+    for (const CheckingClient* client : present()) {
+      REQUIRE_FALSE(client->creating());
+      for (const auto& [id, watch] : client->watches) REQUIRE(client->awaited(watch) > member.revision());
+      REQUIRE((client->watches.empty() || client->progress == member.revision()));
+    }
+    REQUIRE(member_watchers() <= 3 * member.streams.size());
+    int events = 0;
+    for (CheckingClient& client : clients) {
+      events += client.events;
+      client.leave();
+    }
+    REQUIRE(member.streams.empty());
+    REQUIRE(watches.stats().upstream_watchers == 0);
+    REQUIRE(watches.stats().watchers == 0);
+    return events;
+  }
+  void check_that_nothing_has_ended() const {
+    for (const CheckingClient& client : clients) {
+      REQUIRE(client.compacted == 0);
+      REQUIRE(client.status.value_or(net::Status()).message.empty());
     }
   }
 
   base::Random random;
   base::ManualClock clock;
+  std::list<CheckingClient> clients;  // tasks of the thread refer to them
   net::IoThread thread{0, clock};
   ModelMember member;
   const KeyNamespace keys{""};
-  TrunkContext context{thread, keys, 1u << 20, [this](const net::HttpHeaders&, net::GrpcClientHandler& handler) {
-                         member.handler = &handler;
-                         return std::make_unique<ModelMember::Stream>(member);
-                       }};
-  Trunk trunk{context, {}};
-  std::list<CheckingClient> clients;
+  SharedWatches watches;
+  net::HttpHeaders authority;
 };
 
-TEST_CASE("trunk: whatever clients and member do, each watcher gets its events once, and no progress before them") {
-  for (std::uint64_t seed = 1; seed <= 150; ++seed) {
+constexpr std::uint64_t kSeeds = 120;
+constexpr int kMoves = 1500;
+
+TEST_CASE("trunk: restarts and compactions of what was delivered end no watcher, and each gets its events once") {
+  int events = 0;
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    CAPTURE(seed);
+    TrunkWorld world(seed, seed % 2 == 0);
+    world.member.hasty = seed % 3 == 0;
+    if (seed % 5 == 0) world.authority = {{"token", "t"}};
+    for (int i = 0; i < kMoves; ++i) {
+      world.move();
+      if (world.random.one_in(300)) world.restart();
+      if (!world.random.one_in(400)) continue;
+      world.compact_what_is_delivered();
+      if (world.random.one_in(2)) world.restart();
+    }
+    events += world.check_the_end();
+    world.check_that_nothing_has_ended();
+  }
+  CHECK(events > 10'000);
+}
+
+TEST_CASE("trunk: after any compaction, a watcher either gets all its events or is told that it is compacted") {
+  int compacted = 0;
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    CAPTURE(seed);
+    TrunkWorld world(seed, seed % 2 == 0);
+    if (seed % 3 == 0) world.authority = {{"token", "t"}};
+    for (int i = 0; i < kMoves; ++i) {
+      world.move();
+      if (world.random.one_in(300)) world.restart();
+      if (world.random.one_in(100)) world.member.compacted = world.member.revision();
+    }
+    world.check_the_end();
+    for (const CheckingClient& client : world.clients) compacted += client.compacted;
+  }
+  CHECK(compacted > 100);
+}
+
+TEST_CASE("trunk: watchers outlive their token, however slow their clients are") {
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    CAPTURE(seed);
+    TrunkWorld world(seed, seed % 2 == 0);
+    world.authority = {{seed % 3 == 0 ? "token" : "authorization", "t"}};
+    for (int i = 0; i < kMoves; ++i) {
+      world.member.tokens_expired = i > kMoves / 2;
+      world.move();
+    }
+    world.check_the_end();
+    world.check_that_nothing_has_ended();
+  }
+}
+
+TEST_CASE("trunk: a message that is too large for the shared stream ends only the call that it belongs to") {
+  for (std::uint64_t seed = 1; seed <= kSeeds / 4; ++seed) {
     CAPTURE(seed);
     TrunkWorld world(seed);
-    for (int i = 0; i < 1500; ++i) world.do_something();
-    for (CheckingClient& client : world.clients) client.catch_up();
-    for (int i = 0; i < 4; ++i) world.member.history.emplace_back("c");
-    world.settle();
-    for (CheckingClient& client : world.clients) {
-      REQUIRE(client.awaited() > world.member.revision());
-      world.trunk.request_progress(client);
+    for (int i = 0; i < kMoves; ++i) {
+      if (i == kMoves / 2) world.end_streams(net::StatusCode::kResourceExhausted);
+      world.move();
     }
-    world.settle();
-    for (const CheckingClient& client : world.clients) REQUIRE(client.progress == world.member.revision());
-    REQUIRE(world.member.cursors.size() <= 2);
-    world.clients.clear();
-    world.settle();
-    REQUIRE(world.member.cursors.empty());
-    REQUIRE(world.context.stats.upstream_watchers == 0);
+    world.check_the_end();
+    world.check_that_nothing_has_ended();
   }
+  TrunkWorld world(1);
+  const CheckingClient &one = world.add_client("a", 0), &other = world.add_client("b", 0);
+  world.settle();
+  world.end_streams(net::StatusCode::kResourceExhausted);
+  world.settle();
+  REQUIRE(world.member.streams.size() == 2);
+  world.member.streams[0]->fail(net::StatusCode::kResourceExhausted);
+  CHECK(one.done() != other.done());
+}
+
+TEST_CASE("trunk: a client whose watcher the next member refuses is told to open a new stream") {
+  TrunkWorld world(1);
+  world.authority = {{"token", "t"}};
+  const CheckingClient& client = world.add_client("a", 0);
+  world.settle();
+  world.member.tokens_expired = true;
+  world.restart();
+  world.settle();
+  CHECK(client.status.value_or(net::Status()).code == net::StatusCode::kUnavailable);
+}
+
+TEST_CASE("trunk: a quiet watcher from the past gets ahead, however many requests for progress were dropped") {
+  TrunkWorld world(1);
+  world.member.history.resize(10);
+  world.add_client("a", 2);
+  ModelStream& stream = *world.member.streams[0];
+  for (int i = 0; i < 20; ++i) {
+    while (stream.take_request() || stream.deliver(true)) {
+    }
+    world.pass_time(1500);
+  }
+  world.add_client("b", 2);
+  world.compact_what_is_delivered();
+  world.restart();
+  world.settle();
+  world.check_that_nothing_has_ended();
 }
 
 TEST_CASE("trunk: a watcher in the future is shared, and keeps no other client from its progress") {
   TrunkWorld world(1);
   world.add_client("a", 1000);
   world.add_client("a", 2);
-  world.add_client("b", 0);
+  CheckingClient& asking = world.add_client("b", 0);
   world.settle();
-  CHECK(world.member.cursors.size() == 2);
-  world.trunk.request_progress(world.clients.back());
+  CHECK(world.member_watchers() == 2);
+  asking.request_progress();
   world.settle();
-  CHECK(world.clients.back().progress == 1);
+  CHECK(asking.progress == 1);
 }
 
 TEST_CASE("trunk: an answer about progress that a creation has overtaken does not count for the new watcher") {
   TrunkWorld world(1);
-  ModelMember& member = world.member;
-  member.history.emplace_back("a");
-  world.add_client("b", 0);
+  world.member.history.push_back({"a", 1});
+  CheckingClient& asking = world.add_client("b", 0);
   world.settle();
-  world.trunk.request_progress(world.clients.front());
-  world.add_client("a", 2);
-  member.take_request();
-  member.take_request();
-  for (auto* queue : {&member.confirmations, &member.others}) {
-    REQUIRE(queue->size() == 1);
-    member.handler->on_answer(queue->front().SerializeAsString());
-    queue->clear();
+  asking.request_progress();
+  const CheckingClient& late = world.add_client("a", 2);
+  ModelStream& stream = *world.member.streams[0];
+  while (stream.take_request() || stream.deliver(true)) {
   }
-  CHECK_FALSE(world.trunk.has_reached(world.clients.back().watcher, 2));
+  world.end_streams(net::StatusCode::kUnavailable);
   world.settle();
-  CHECK(world.clients.back().from == 3);
+  CHECK(late.events == 1);
 }
 
 }  // namespace

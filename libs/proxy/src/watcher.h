@@ -18,11 +18,12 @@ class Subscriber;
 /// A watcher of a client. Its Subscriber owns it.
 struct Watcher {
   Subscriber& subscriber;
-  /// Its WatchCreateRequest without start revision, id and fragment. Watchers with the same subject get the same
-  /// events.
+  /// Its WatchCreateRequest without start revision, id, fragment and progress_notify. Watchers with the same subject
+  /// get the same events.
   std::string subject;
   std::int64_t start_revision = 0;  ///< as the client has asked
   bool fragment = false;
+  bool progress_notify = false;
   std::int64_t id = 0;
   /// Whether the member has accepted it.
   bool created = false;
@@ -48,6 +49,8 @@ class Subscriber {
   virtual bool crowded() const = 0;
   /// The watcher gets nothing until Trunk::attach() is called.
   virtual void on_detached(Watcher& watcher) = 0;
+  /// The shared stream has failed because of one client. The subscriber must go on with Trunk::make_private().
+  virtual void on_evicted() = 0;
   /// The member has answered a request for progress. Returns false if the trunk shall ask again.
   virtual bool on_progress(const etcdserverpb::ResponseHeader& header) = 0;
   /// Ends the client's call.

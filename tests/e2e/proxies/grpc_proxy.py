@@ -11,30 +11,14 @@ import sys
 
 from certificates import LOOPBACK, Authority, client_context, client_flags, ctl_flags
 from member import check, check_equal, end, free_port, wait_until
-from proxies import Site, get, metric
+from proxies import Site, await_events, await_watchers, get, metric, put
 
 UPSTREAM = "etcd_debugging_mvcc_watcher_total"
-
-
-def put(member, key, value):
-    request = {"key": base64.b64encode(key).decode(), "value": base64.b64encode(value).decode()}
-    return int(member.call("/v3/kv/put", request)["header"]["revision"])
-
-
-def await_watchers(proxy, count):
-    url = f"http://{proxy.address}/proxy/metrics"
-    wait_until(f"the proxy has {count} watchers", lambda: metric(url, "etcdpp_grpc_proxy_watchers") == count, 60)
 
 
 def await_upstream(proxy, count):
     url = f"http://{proxy.address}/metrics"
     wait_until(f"the member has {count} watchers", lambda: metric(url, UPSTREAM) == count, 60)
-
-
-def await_events(what, watchers, revisions):
-    for watcher in watchers:
-        wait_until(what, lambda one=watcher: revisions[-1] in one.revisions(), 120)
-        check_equal(what, watcher.revisions(), revisions)
 
 
 def watches(site):

@@ -1,5 +1,6 @@
 """The subcommands of etcdppd as processes, and etcdctl as their client."""
 
+import base64
 import json
 import os
 import subprocess
@@ -10,7 +11,7 @@ import urllib.request
 from contextlib import ExitStack
 
 from etcd_tools import etcd_tools
-from member import ENV, Member, free_port, read, wait_until
+from member import ENV, Member, check_equal, free_port, read, wait_until
 
 READY = {"gateway": "ready to proxy client requests", "grpc-proxy": "started gRPC proxy"}
 
@@ -90,3 +91,19 @@ def get(url, context=None):
 
 def metric(url, name):
     return next(float(line.split()[1]) for line in get(url)[1].splitlines() if line.startswith(name + " "))
+
+
+def put(member, key, value):
+    request = {"key": base64.b64encode(key).decode(), "value": base64.b64encode(value).decode()}
+    return int(member.call("/v3/kv/put", request)["header"]["revision"])
+
+
+def await_watchers(proxy, count):
+    url = f"http://{proxy.address}/proxy/metrics"
+    wait_until(f"the proxy has {count} watchers", lambda: metric(url, "etcdpp_grpc_proxy_watchers") == count, 60)
+
+
+def await_events(what, watchers, revisions):
+    for watcher in watchers:
+        wait_until(what, lambda one=watcher: revisions[-1] in one.revisions(), 120)
+        check_equal(what, watcher.revisions(), revisions)

@@ -23,7 +23,7 @@ std::optional<unsigned> header_number(std::string_view text) {
 OutgoingCall::OutgoingCall(IoThread& io, const GrpcClient::Options& options, Waiting& waiting, GrpcRequest request,
                            GrpcClientHandler& handler)
     : io_(io),
-      max_message_(options.max_receive_message),
+      max_message_(request.max_receive_message.value_or(options.max_receive_message)),
       request_(std::move(request)),
       handler_(handler),
       waiting_(&waiting),

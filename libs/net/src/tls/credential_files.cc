@@ -124,6 +124,11 @@ base::Result<bool> CredentialFiles::read_identity(const TlsFile& certificate, co
   Omissions omissions;
   ETCDPP_ASSIGN(Identity identity,
                 parse_identity({certificate.name(), source.seen[0]}, {key.name(), source.seen[1]}, omissions));
+  if (const std::string& name = identity.chain[0].facts().common_name;
+      !name.empty() && !settings_->why_no_common_name.empty()) {
+    return base::Error(Errc::kBadTlsFile, certificate.name() + ": cert has non empty Common Name (" + shown(name) +
+                                              "); " + settings_->why_no_common_name);
+  }
   ETCDPP_TRY(accept(omissions, part != nullptr, source));
   warn_about(identity.chain, certificate);
   part = std::make_shared<const Identity>(std::move(identity));

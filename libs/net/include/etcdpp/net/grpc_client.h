@@ -26,6 +26,8 @@ struct GrpcRequest {
   HttpHeaders metadata{};  ///< The names must be in lower case.
   /// The server is told, and the call ends with DEADLINE_EXCEEDED then.
   std::optional<base::Instant> deadline{};
+  /// It takes the place of GrpcClient::Options::max_receive_message.
+  std::optional<std::size_t> max_receive_message{};
 };
 
 /// Gets the answers of a call. All functions run in the thread of the client, and never during a function of the client

@@ -62,6 +62,8 @@ struct TlsSettings {
   std::string endpoint = "client";
   /// These handshakes go before those of others.
   bool urgent = false;
+  /// Unless this is empty, an own certificate with a common name is unusable, also a renewed one. Messages end with it.
+  std::string why_no_common_name{};
 };
 
 /// When the certificates of a file expire.
