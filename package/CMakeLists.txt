@@ -5,9 +5,9 @@ add_library(etcdpp_static_start OBJECT EXCLUDE_FROM_ALL static/isolation.cc)
 target_link_libraries(etcdpp_static_start PRIVATE etcdpp_options OpenSSL::Crypto)
 
 # A program takes from this archive only the files that it needs.
-add_library(etcdpp_static_parts STATIC EXCLUDE_FROM_ALL static/fmt.cc static/localhost.cc static/localhost_for_grpc.cc)
+add_library(etcdpp_static_parts STATIC EXCLUDE_FROM_ALL static/fmt.cc static/localhost.cc)
 target_link_libraries(etcdpp_static_parts PRIVATE etcdpp_options fmt::fmt)
-target_link_options(etcdpp_static_parts INTERFACE LINKER:--wrap=getaddrinfo,--wrap=ares_gethostbyname)
+target_link_options(etcdpp_static_parts INTERFACE LINKER:--wrap=getaddrinfo)
 
 # Debian has no static mimalloc.
 add_library(etcdpp_static_allocator OBJECT EXCLUDE_FROM_ALL static/allocator.cc)

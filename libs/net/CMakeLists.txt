@@ -84,6 +84,7 @@ etcdpp_add_library(net
     src/http1/clean_path.cc
     src/http2/header_check.cc
     src/loop/guard.cc
+    src/dial/host_addresses.cc
   DEPS etcdpp::base
   PRIVATE_DEPS etcdpp::keys PkgConfig::nghttp2 OpenSSL::SSL OpenSSL::Crypto ZLIB::ZLIB resolv)
 if(ETCDPP_HAVE_NGHTTP2_RESET_RATE)

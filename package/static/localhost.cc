@@ -1,4 +1,4 @@
-#include "localhost.h"
+// Members advertise "localhost" by default, and a bare container or rescue system has no /etc/hosts with that name.
 
 #include <netdb.h>
 #include <strings.h>
@@ -25,13 +25,12 @@ bool hosts_file_has_localhost() {
   return false;
 }
 
-}  // namespace
-
 const char* spell_out_localhost(const char* host, int family) {
   if (!is_localhost(host) || hosts_file_has_localhost()) return host;
   return family == AF_INET6 ? "::1" : "127.0.0.1";
 }
 
+}  // namespace
 }  // namespace etcdpp::package
 
 // NOLINTBEGIN(bugprone-reserved-identifier): the linker's --wrap prescribes the names.

@@ -40,11 +40,11 @@ base::Result<> run(Connections& connections, const Options& options, CallOptions
     const auto connected = connections.wait_connected(patience && (!deadline || *patience < *deadline) ? patience : deadline);
     if (!connected) {
       if (is_status(connected.error()))
-        warn(options, connections.all[connections.preferred]->endpoint.address, method, attempt,
+        warn(options, connections.all[connections.preferred]->endpoint().address, method, attempt,
              base::Error(StatusCode::kDeadlineExceeded, connections.why_unconnected()));
       return connected.error();
     }
-    Connection* connection = *connected;
+    Connection* connection = connected->get();
 
     grpc::ClientContext context;
     if (deadline) context.set_deadline(*deadline);

@@ -16,7 +16,7 @@ namespace {
 constexpr std::chrono::milliseconds kDiagnosisPatience{1000};
 constexpr std::chrono::seconds kDiagnosisEvery{3};
 
-grpc::ChannelArguments channel_arguments(const Options& options) {
+grpc::ChannelArguments channel_arguments(const Options& options, const Endpoint& endpoint) {
   // Servers close connections that ping more often than every 5 s; Go's client never pings below 10 s.
   constexpr std::chrono::milliseconds kLeastKeepaliveTime{10000};
   grpc::ChannelArguments arguments;
@@ -35,53 +35,52 @@ grpc::ChannelArguments channel_arguments(const Options& options) {
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
-  if (!options.tls.server_name.empty()) arguments.SetSslTargetNameOverride(options.tls.server_name);
+  if (!options.tls.server_name.empty())
+    arguments.SetSslTargetNameOverride(options.tls.server_name);
+  else if (!endpoint.target.starts_with("unix:"))
+    arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, endpoint.address);  // The channel itself knows only addresses.
   return arguments;
 }
 
 }  // namespace
 
-Connection::Connection(Endpoint where, std::shared_ptr<grpc::Channel> to)
-    : endpoint(std::move(where)), channel(std::move(to)), stubs(channel, channel, channel, channel, channel, channel) {}
-
 base::Result<std::unique_ptr<Connections>> Connections::open(const Options& options) {
-  ETCDPP_ASSIGN(auto endpoints, parse_endpoints(options.endpoints, options.logger ? *options.logger : base::null_logger()));
-  const grpc::ChannelArguments arguments = channel_arguments(options);
-  std::optional<Credentials> secure;
+  base::Logger& logger = options.logger ? *options.logger : base::null_logger();
+  ETCDPP_ASSIGN(const auto endpoints, parse_endpoints(options.endpoints, logger));
+  std::shared_ptr<Credentials> secure;
   auto connections = std::make_unique<Connections>();
   connections->tls_ = options.tls;
-  for (Endpoint& endpoint : endpoints) {
+  for (const Endpoint& endpoint : endpoints) {
     const bool use_tls = uses_tls(endpoint, options.tls);
     if (use_tls && !secure) {
-      ETCDPP_TRY(load_tls(options.tls));  // gRPC would not say what is wrong with a file
-      ETCDPP_ASSIGN(secure, Credentials::read(options.tls));
+      secure = std::make_shared<Credentials>(options.tls, logger);
+      ETCDPP_TRY(secure->load());
     }
-    auto channel = grpc::CreateCustomChannel(endpoint.target, use_tls ? secure->for_endpoint(endpoint) : grpc::InsecureChannelCredentials(), arguments);
-    connections->all.push_back(std::make_unique<Connection>(std::move(endpoint), std::move(channel)));
+    connections->all.push_back(std::make_unique<Dialer>(endpoint, channel_arguments(options, endpoint), use_tls ? secure : nullptr));
   }
   std::lock_guard lock(connections->mutex_);
   connections->token_ = options.token;
   return connections;
 }
 
-base::Result<Connection*> Connections::wait_connected(std::optional<Clock::time_point> deadline, const std::atomic<bool>* stop) {
+base::Result<std::shared_ptr<Connection>> Connections::wait_connected(std::optional<Clock::time_point> deadline, const std::atomic<bool>* stop) {
   const std::size_t first = preferred.load();
   std::size_t waited_on = first;
   const auto slice = all.size() == 1 && !stop ? std::chrono::milliseconds(1000) : std::chrono::milliseconds(50);
   auto next_diagnosis = Clock::now();
   for (;;) {
     if (stop && stop->load()) return base::Error(Errc::kClosed);
-    std::vector<grpc_connectivity_state> states(all.size());
+    std::vector<Dialer::Progress> progress(all.size());
     for (std::size_t i = 0; i < all.size(); ++i) {
       const std::size_t at = (first + i) % all.size();
-      states[at] = all[at]->channel->GetState(/*try_to_connect=*/true);
-      if (states[at] == GRPC_CHANNEL_READY) {
+      progress[at] = all[at]->advance();
+      if (progress[at].state == GRPC_CHANNEL_READY) {
         preferred = at;
         has_connected_ = true;
-        return all[at].get();
+        return progress[at].connection;
       }
     }
-    const bool all_failed = std::ranges::all_of(states, [](auto state) { return state == GRPC_CHANNEL_TRANSIENT_FAILURE; });
+    const bool all_failed = std::ranges::all_of(progress, [](const auto& one) { return one.state == GRPC_CHANNEL_TRANSIENT_FAILURE; });
     if (all_failed && Clock::now() >= next_diagnosis) {
       ETCDPP_TRY(diagnose(deadline));
       next_diagnosis = Clock::now() + kDiagnosisEvery;
@@ -91,7 +90,7 @@ base::Result<Connection*> Connections::wait_connected(std::optional<Clock::time_
     if (deadline && now >= *deadline) return deadline_error();
     auto until = now + slice;
     if (deadline) until = std::min(until, *deadline);
-    all[waited_on]->channel->WaitForStateChange(states[waited_on], until);
+    all[waited_on]->wait(progress[waited_on], until);
     waited_on = (waited_on + 1) % all.size();
   }
 }
@@ -99,13 +98,13 @@ base::Result<Connection*> Connections::wait_connected(std::optional<Clock::time_
 base::Result<> Connections::diagnose(std::optional<Clock::time_point> deadline) {
   std::string found;
   bool everywhere = true;
-  for (const auto& connection : all) {
+  for (const auto& dialer : all) {
     auto patience = kDiagnosisPatience;
     if (deadline) patience = std::min(patience, std::chrono::duration_cast<std::chrono::milliseconds>(*deadline - Clock::now()));
     // A member that was reached without TLS has not begun to speak it.
-    const bool possible = patience.count() > 0 && (!has_connected_ || uses_tls(connection->endpoint, tls_));
-    const auto obstacle = possible ? tls_obstacle(connection->endpoint, tls_, patience) : std::nullopt;
-    if (obstacle) found += (found.empty() ? "" : "; ") + connection->endpoint.address + ": " + *obstacle;
+    const bool possible = patience.count() > 0 && dialer->lookup_failure().empty() && (!has_connected_ || uses_tls(dialer->endpoint(), tls_));
+    const auto obstacle = possible ? tls_obstacle(dialer->endpoint(), tls_, patience) : std::nullopt;
+    if (obstacle) found += (found.empty() ? "" : "; ") + dialer->endpoint().address + ": " + *obstacle;
     everywhere = everywhere && obstacle;
   }
   if (everywhere && !has_connected_) return base::Error(Errc::kHandshake, found);
@@ -115,13 +114,21 @@ base::Result<> Connections::diagnose(std::optional<Clock::time_point> deadline) 
 }
 
 std::string Connections::why_unconnected() {
-  std::lock_guard lock(mutex_);
-  return obstacles_.empty() ? "no endpoint could be connected" : "no endpoint could be connected: " + obstacles_;
+  std::string causes;
+  {
+    std::lock_guard lock(mutex_);
+    causes = obstacles_;
+  }
+  for (const auto& dialer : all) {
+    const std::string failure = dialer->lookup_failure();
+    if (!failure.empty()) causes += (causes.empty() ? "" : "; ") + dialer->endpoint().address + ": " + failure;
+  }
+  return causes.empty() ? "no endpoint could be connected" : "no endpoint could be connected: " + causes;
 }
 
 void Connections::avoid(const Connection& connection) {
   const std::size_t at = preferred.load();
-  if (all[at].get() == &connection) preferred = (at + 1) % all.size();
+  if (&all[at]->endpoint() == &connection.endpoint) preferred = (at + 1) % all.size();
 }
 
 base::Result<> Connections::authenticate(const Options& options, std::optional<Clock::time_point> deadline) {
@@ -136,7 +143,7 @@ base::Result<> Connections::authenticate(const Options& options, std::optional<C
   request.set_name(options.username);
   request.set_password(options.password);
   for (unsigned attempt = 1;; ++attempt) {
-    ETCDPP_ASSIGN(Connection* const connection, wait_connected(limit));
+    ETCDPP_ASSIGN(const auto connection, wait_connected(limit));
     grpc::ClientContext context;
     context.set_deadline(limit);
     etcdserverpb::AuthenticateResponse response;

@@ -6,12 +6,9 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <tuple>
 #include <vector>
 
 #include <grpcpp/grpcpp.h>
-
-#include <etcdserverpb/rpc.grpc.pb.h>
 
 #include <etcdpp/base/guarded.h>
 #include <etcdpp/base/random.h>
@@ -19,20 +16,9 @@
 #include <etcdpp/client/endpoint.h>
 #include <etcdpp/client/options.h>
 
+#include "dialer.h"
+
 namespace etcdpp::client {
-
-using Clock = std::chrono::system_clock;  // gRPC's deadlines are of this clock
-
-/// One endpoint's channel and the stubs on it.
-struct Connection {
-  Connection(Endpoint where, std::shared_ptr<grpc::Channel> to);
-
-  Endpoint endpoint;
-  std::shared_ptr<grpc::Channel> channel;
-  std::tuple<etcdserverpb::KV::Stub, etcdserverpb::Watch::Stub, etcdserverpb::Lease::Stub, etcdserverpb::Cluster::Stub,
-             etcdserverpb::Maintenance::Stub, etcdserverpb::Auth::Stub>
-      stubs;
-};
 
 /// The channels of all endpoints, which of them is in use, and the token that calls carry.
 ///
@@ -43,7 +29,7 @@ struct Connections {
   /// The preferred endpoint if it is connected, else the first other that is; waits for one until `deadline`, or until
   /// `stop` is set (Errc::kClosed). All endpoints dial at the same time. If TLS fails with all of them, and none has ever
   /// been connected, waiting is useless, and the error is Errc::kHandshake.
-  base::Result<Connection*> wait_connected(std::optional<Clock::time_point> deadline, const std::atomic<bool>* stop = nullptr);
+  base::Result<std::shared_ptr<Connection>> wait_connected(std::optional<Clock::time_point> deadline, const std::atomic<bool>* stop = nullptr);
   /// For the log, after wait_connected() has reached its deadline.
   std::string why_unconnected();
 
@@ -61,7 +47,7 @@ struct Connections {
 
   std::chrono::milliseconds retry_wait(unsigned attempt, std::chrono::milliseconds wait);
 
-  std::vector<std::unique_ptr<Connection>> all;
+  std::vector<std::unique_ptr<Dialer>> all;
   std::atomic<std::size_t> preferred{0};
 
  private:

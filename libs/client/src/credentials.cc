@@ -1,31 +1,21 @@
 #include "credentials.h"
 
-#include <fstream>
-#include <iterator>
+#include <utility>
 #include <vector>
 
 #include <grpcpp/security/tls_certificate_verifier.h>
 #include <grpcpp/security/tls_credentials_options.h>
 
 #include <etcdpp/client/errc.h>
+#include <etcdpp/client/tls.h>
+
+#include "small_keys.h"
+#include "target.h"
 
 namespace etcdpp::client {
 namespace {
 
 namespace experimental = grpc::experimental;
-
-base::Result<std::string> read_pem(const std::string& path) {
-  if (path.empty()) return std::string();
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return base::Error(Errc::kTlsFile, "open " + path);
-  return std::string(std::istreambuf_iterator<char>(file), {});
-}
-
-std::string without_port(std::string_view address) {
-  address = address.substr(0, address.rfind(':'));
-  if (address.starts_with('[') && address.ends_with(']')) address = address.substr(1, address.size() - 2);
-  return std::string(address);
-}
 
 /// The server's certificate must be valid for one of these. A socket goes by its file's name, as in etcdctl, or by
 /// localhost.
@@ -69,24 +59,54 @@ class ServerVerifier final : public experimental::ExternalCertificateVerifier {
 
 }  // namespace
 
-base::Result<Credentials> Credentials::read(const TlsOptions& options) {
-  Credentials credentials;
-  credentials.options_ = options;
-  ETCDPP_ASSIGN(credentials.certificate_, read_pem(options.cert_file));
-  ETCDPP_ASSIGN(credentials.key_, read_pem(options.key_file));
-  if (options.skip_verify) return credentials;
-  if (options.ca_file.empty()) {
-    credentials.trusted_ = net::system_roots();
-    return credentials;
+Credentials::Credentials(TlsOptions options, base::Logger& logger) : options_(std::move(options)), logger_(logger) {}
+
+base::Result<> Credentials::load() {
+  ETCDPP_TRY(load_tls(options_));  // Its errors name the flags.
+  ETCDPP_ASSIGN(const net::KeyPair unused, net::make_self_signed({"placeholder.invalid"}, 1));
+  placeholder_ = unused.certificate;
+  if (!options_.ca_file.empty()) {
+    net::SkippedParts skipped;
+    auto trusted = net::read_authorities(options_.ca_file, skipped);
+    if (!trusted) return base::Error(Errc::kTlsFile, trusted.error().context);
+    warn_of(skipped);
+    trusted_ = std::move(*trusted);
+  } else if (!options_.skip_verify) {
+    trusted_ = net::system_roots();
   }
-  ETCDPP_ASSIGN(const std::string authorities, read_pem(options.ca_file));
-  auto trusted = net::parse_certificates(authorities);
-  if (!trusted) return base::Error(Errc::kTlsFile, options.ca_file + ": " + trusted.error().message());
-  credentials.trusted_ = std::move(*trusted);
-  return credentials;
+  const std::lock_guard lock(mutex_);
+  return read_identity();
 }
 
-std::shared_ptr<grpc::ChannelCredentials> Credentials::for_endpoint(const Endpoint& endpoint) const {
+std::shared_ptr<const net::KeyPair> Credentials::present_identity() {
+  const std::lock_guard lock(mutex_);
+  const auto read = read_identity();
+  if (!read && read.error().context != complaint_) {
+    logger_.warn("a TLS file has become unusable; its last good content stays in force",
+                 {{"error", read.error().context}});
+  }
+  complaint_ = read ? "" : read.error().context;
+  return identity_;
+}
+
+base::Result<> Credentials::read_identity() {
+  if (options_.cert_file.empty()) return {};
+  net::SkippedParts skipped;
+  auto pair = net::read_key_pair(options_.cert_file, options_.key_file, skipped);
+  if (!pair) return base::Error(Errc::kTlsFile, pair.error().context);
+  if (identity_ && identity_->certificate == pair->certificate) return {};  // A certificate has only one key.
+  warn_of(skipped);
+  allow_small_keys_of(pair->certificate);
+  identity_ = std::make_shared<const net::KeyPair>(std::move(*pair));
+  return {};
+}
+
+void Credentials::warn_of(const net::SkippedParts& skipped) {
+  for (const std::string& part : skipped) logger_.warn("a part of a TLS file cannot be used", {{"detail", part}});
+}
+
+std::shared_ptr<grpc::ChannelCredentials> Credentials::for_endpoint(const Endpoint& endpoint,
+                                                                    const net::KeyPair* identity) const {
   experimental::TlsChannelCredentialsOptions options;
   options.set_verify_server_certs(false);
   options.set_check_call_host(false);
@@ -96,11 +116,11 @@ std::shared_ptr<grpc::ChannelCredentials> Credentials::for_endpoint(const Endpoi
     options.set_certificate_verifier(experimental::ExternalCertificateVerifier::Create<ServerVerifier>(
         trusted_, names_of_server(endpoint, options_)));
   }
-  if (!certificate_.empty()) {
-    options.set_certificate_provider(std::make_shared<experimental::StaticDataCertificateProvider>(
-        std::vector<experimental::IdentityKeyCertPair>{{key_, certificate_}}));
-    options.watch_identity_key_cert_pairs();
-  }
+  std::vector<experimental::IdentityKeyCertPair> own;
+  if (identity != nullptr) own.push_back({identity->key, identity->certificate});
+  options.set_certificate_provider(std::make_shared<experimental::StaticDataCertificateProvider>(placeholder_, own));
+  options.watch_root_certs();
+  if (identity != nullptr) options.watch_identity_key_cert_pairs();
   return experimental::TlsCredentials(options);
 }
 

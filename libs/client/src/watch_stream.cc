@@ -50,7 +50,7 @@ struct WatchStream::State {
   Client& client;
   std::atomic<bool> closed{false};
   std::chrono::milliseconds pause = kFirstPause;  // reader's
-  Connection* connection = nullptr;               // reader's
+  std::shared_ptr<Connection> connection;         // reader's
   std::string token;                              // reader's; that of the stream
   unsigned renewals = 0;                          // reader's; since a watcher was last created
 

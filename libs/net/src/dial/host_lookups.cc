@@ -55,6 +55,8 @@ HostLookups::~HostLookups() {
 
 HostAddresses HostLookups::numeric(const std::string& host) { return ask_system(host, AI_NUMERICHOST); }
 
+HostAddresses HostLookups::blocking(const std::string& host) { return ask_system(host, 0); }
+
 void HostLookups::ask(const std::string& host, Waiter& waiter) { pose({host, false}, waiter); }
 
 void HostLookups::ask_names(const std::string& address, Waiter& waiter) { pose({address, true}, waiter); }

@@ -45,6 +45,8 @@ class HostLookups {
 
   /// The address if `host` is one, such as "::1". The result is empty for a name.
   static HostAddresses numeric(const std::string& host);
+  /// Looks the name up in the calling thread, which may be any.
+  static HostAddresses blocking(const std::string& host);
   /// Calls the waiter later, once.
   void ask(const std::string& host, Waiter& waiter);
   /// The same for all names of an address, in the form of canonical_address().

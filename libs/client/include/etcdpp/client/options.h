@@ -11,7 +11,7 @@
 namespace etcdpp::client {
 
 /// The TLS settings of the client. If all are empty, TLS is used only for endpoints that ask for it (https, unixs),
-/// with the certificate authorities of the system.
+/// with the certificate authorities of the system. Certificate and key are read anew for each new connection.
 struct TlsOptions {
   std::string ca_file;
   std::string cert_file;
