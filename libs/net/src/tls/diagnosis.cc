@@ -27,8 +27,10 @@ std::optional<std::string> diagnose_tls(const std::string& url, std::shared_ptr<
   IoThread thread(0, clock);
   HttpClient client(thread, std::move(tls));
   FirstSignOfLife handler;
+  // Only the loop below ends the wait, because the timeout of a slow handshake would look like a fault of TLS.
+  const base::Duration never = patience + std::chrono::hours(1);
   // In TLS 1.3, a client learns only from the first answer whether its certificate was accepted.
-  const auto call = client.send(url, {.target = "/version", .timeouts = {patience, patience, patience}}, handler);
+  const auto call = client.send(url, {.target = "/version", .timeouts = {never, never, never}}, handler);
   const base::Instant due = clock.now() + patience;
   while (!handler.over && clock.now() < due) thread.step(due - clock.now());
   return handler.failure;
