@@ -10,6 +10,13 @@ namespace {
 /// While more bytes than this wait for the client, only one pong is among them.
 constexpr std::size_t kRoomForPongs = 16 * 1024;
 
+net::HttpExchange::Fault fault_behind(Closure::Code code) {
+  using enum net::HttpExchange::Fault;
+  if (code == Closure::kTooLarge) return kTooLarge;
+  if (code == Closure::kTooSlow) return kTooSlow;
+  return code == Closure::kTryLater ? kNoMemory : kMalformed;
+}
+
 }  // namespace
 
 /// Takes the bytes of the connection, which owns it.
@@ -167,6 +174,7 @@ void WebSocket::end() {
 }
 
 void WebSocket::close(const Closure& closure) {
+  if (closure.code != Closure::kNormal) connection_->report_fault(fault_behind(closure.code));
   connection_->write(close_frame(closure));
   connection_->end();
   on_gone();

@@ -85,6 +85,9 @@ with Site(sys.argv[2]) as here:
     for number, pair in enumerate(zip(conversation(here, ours), conversation(here, etcd), strict=True)):
         check_equal(f"answer {number} is etcd's", *pair)
     limits(here, ours)
+    for reason in ("protocol_error", "request_too_large"):
+        name = f'etcdpp_connections_closed_total{{reason="{reason}"}}'
+        check(f"sockets that end with {reason} are counted", metric(f"http://127.0.0.1:{plain}/metrics", name) > 0)
     over_tls = WebSocket(here, secure, "/v3/watch", context=client_context(ca))
     over_tls.send({"create_request": {"key": KEY, "start_revision": 1}}).answer()
     check_equal("with TLS", len(over_tls.answer()["result"]["events"][0]["kv"]["value"]), 400_000)

@@ -24,6 +24,7 @@ class ResponseSender {
   virtual void resume_upload() {}
   /// See HttpExchange::switch_protocols().
   virtual bool switch_protocols(const HttpHeaders&, std::unique_ptr<HttpUpload>) { return false; }
+  virtual void report_fault(HttpExchange::Fault) {}
   /// The number of bytes that the client has not taken yet.
   virtual std::size_t unread() const = 0;
   /// The exchange and its request are being destroyed. The sender may destroy itself.
@@ -57,6 +58,9 @@ class Exchange final : public HttpExchange {
   bool closed() const override { return !open_; }
   void close_at_end_of_input() override { closes_at_end_of_input_ = true; }
   bool switch_protocols(const HttpHeaders& headers, std::unique_ptr<HttpUpload> reader) override;
+  void report_fault(Fault fault) override {
+    if (sender_ != nullptr) sender_->report_fault(fault);
+  }
 
   // The sender calls the following functions.
 

@@ -206,6 +206,15 @@ bool Http1Session::switch_protocols(const HttpHeaders& headers, std::unique_ptr<
   return true;
 }
 
+void Http1Session::report_fault(HttpExchange::Fault fault) {
+  switch (fault) {
+    case HttpExchange::Fault::kMalformed: return host_.report_closing(Guard::kProtocolError);
+    case HttpExchange::Fault::kTooLarge: return host_.report_closing(Guard::kRequestTooLarge);
+    case HttpExchange::Fault::kTooSlow: return host_.report_closing(Guard::kBodyTimeout);
+    case HttpExchange::Fault::kNoMemory: return host_.report_closing(Guard::kTooManyRequests);
+  }
+}
+
 void Http1Session::pass_switched_bytes() {
   if (parsing_ || closing_ || upload_paused_ || in_.empty()) return;
   upload_paused_ = !upload_->on_piece(std::exchange(in_, {}));
@@ -316,6 +325,8 @@ void Http1Session::abort(CancelReason reason) {
 }
 
 std::optional<base::Instant> Http1Session::check_time(base::Instant at) {
+  // While the server does not read, a silence is not the client's fault.
+  if (thread_.io().reading_paused()) waiting_since_ = at;
   if (uploading_ && !closing_) {
     if (upload_paused_ || uploaded_lately_ >= kLeastOfBody) {
       waiting_since_ = at;

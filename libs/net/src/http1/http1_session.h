@@ -66,6 +66,7 @@ class Http1Session final : public Session, private ReceiveGrant, private Respons
   void end_response() override;
   void resume_upload() override;
   bool switch_protocols(const HttpHeaders& headers, std::unique_ptr<HttpUpload> reader) override;
+  void report_fault(HttpExchange::Fault fault) override;
   /// Gives the reader of the other protocol what has come, if it takes that now.
   void pass_switched_bytes();
   std::size_t unread() const override { return out_.size(); }

@@ -98,6 +98,10 @@ class HttpExchange {
   /// `reader` gets all bytes of the client; its on_end() is never called. write() sends bytes as they are, and end() closes
   /// the connection. Only HTTP/1.1 can do this. Otherwise, nothing is sent, and the result is false.
   virtual bool switch_protocols(const HttpHeaders& headers, std::unique_ptr<HttpUpload> reader);
+  /// What can be wrong with a message of that other protocol.
+  enum class Fault { kMalformed, kTooLarge, kTooSlow, kNoMemory };
+  /// Call this before end() if a fault is the reason. The listener logs and counts it, as for its own guards.
+  virtual void report_fault(Fault /*fault*/) {}
 };
 
 /// Destroys an exchange in its own thread, whichever thread holds it.
