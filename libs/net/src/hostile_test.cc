@@ -7,6 +7,7 @@
 #include <doctest/doctest.h>
 
 #include <etcdpp/base/random.h>
+#include <etcdpp/net/guards.h>
 #include <etcdpp/net/gzip.h>
 
 #include "test_client.h"
@@ -208,6 +209,27 @@ TEST_CASE("hostile: rapid reset, and streams that make the server reset, meet GO
     CHECK(socket.ended());
   }
   server.check_alive();
+}
+
+TEST_CASE("hostile: calls that are cancelled without end are read slowly, and the connection goes on") {
+  HostileServer server;
+  server.limits.message_timeout = 20s;
+  server.limits.cancel_burst = 10;
+  server.limits.cancels_per_second = 1000;
+  server.start();
+  const std::uint64_t slowed_before = slowed_connections();
+  std::string bytes = http2_hello();
+  for (std::uint32_t i = 0; i < 300; ++i) {
+    bytes += http2_frame(1, 4, 1 + 2 * i, request_block() + literal("grpc-timeout", "1S")) + http2_frame(3, 0, 1 + 2 * i, std::string("\0\0\0\x8", 4));
+  }
+  TestSocket socket(server.port());
+  const auto begin = std::chrono::steady_clock::now();
+  socket.send(bytes + http2_frame(1, 4, 1001, request_block()) + http2_frame(0, 1, 1001, grpc_frame("hello")));
+  std::string got;
+  while (!got.contains("hello") && !socket.ended()) got += socket.receive(1000);
+  CHECK(got.contains("hello"));
+  CHECK(std::chrono::steady_clock::now() - begin > 100ms);
+  CHECK(slowed_connections() == slowed_before + 1);
 }
 
 TEST_CASE("hostile: header blocks without end, too large or exploding") {

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A member and a gRPC proxy tell in their logs and metrics why they close a connection or slow it down. Pings have etcd's rules
+"""A member and a gRPC proxy tell in their logs and metrics why they close a connection. Pings have etcd's rules
 on each kind of port, and paths with empty segments are redirected on each.
 
 usage: guards.py <etcdppctl> <etcdppd>
@@ -89,17 +89,6 @@ def reports(who, port, page, log):
     check(f"{who} logs only some of them", lines < 100, lines)
 
 
-def slows_down(server, page):
-    before = metric(page, "etcdpp_connections_slowed_total")
-    burst = b"".join(a_call(n, ("grpc-timeout", "0n")) + cancel(n) for n in range(1, 60_000, 2))
-    check_equal("30,000 cancelled calls leave the connection open", answer_after(server.port, burst), "answered")
-    slowed = metric(page, "etcdpp_connections_slowed_total") - before
-    if slowed:
-        wait_until("the log tells of it", lambda: "slowed down a connection" in server.log(), detail=server.log)
-    else:
-        print("SKIPPED: the report of a slowed connection: this machine is too slow to reach the limit")
-
-
 def main():
     with Site(sys.argv[2]) as site:
         tls = client_flags(Authority(site.folder, "ca").issue("member", hosts=["127.0.0.1", "localhost"]))
@@ -113,7 +102,8 @@ def main():
         whole, secure = start("whole", {"--listen-metrics-urls": f"http://127.0.0.1:{monitoring}"})
         page = f"http://127.0.0.1:{whole.port}/metrics"
         reports("the member", whole.port, page, whole.log)
-        slows_down(whole, page)
+        cancelled = b"".join(a_call(n, ("grpc-timeout", "1m")) + cancel(n) for n in range(1, 10_000, 2))
+        check_equal("5,000 cancelled calls leave the connection open", answer_after(whole.port, cancelled), "answered")
         check_equal("pings with TLS", answer_after(secure, A_PING * 50, tls=True), "answered")
 
         split, secure = start("split", {"--listen-client-http-urls": f"http://127.0.0.1:{web}"})

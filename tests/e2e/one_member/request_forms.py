@@ -67,7 +67,7 @@ def compare(kind, variations, random, ports, counts, tls_share):
         theirs = [ask(ports["etcd"][tls], tls) for tls in with_tls]
     for tls, our, their in zip(with_tls, ours, theirs, strict=True):
         laxer = their in (REFUSED, "500") and any(v.laxer for v in variations)
-        stricter = our == REFUSED and any(
+        stricter = our in (REFUSED, "404") and any(
             v.stricter and (v.stricter != UNREAD or "answer" not in their) for v in variations
         )
         outcome = "both refuse" if our == their == REFUSED else "same answer" if our == their else "named difference"

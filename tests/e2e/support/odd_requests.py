@@ -152,6 +152,7 @@ METHOD_PATH = "a query, a host or percent-encoding in the path of a gRPC call"
 HARMLESS = "an unknown `Expect`, or empty lines before a request"
 NOT_ASCII = "a host that is not ASCII"
 UNREAD = "malformed chunks in a body that the answer does not need"
+ABOVE_ROOT = "a path that leads above the root"
 LENGTH = "a `content-length` over HTTP/2 that is malformed or too large"
 
 VISIBLE = string.ascii_letters + string.digits + string.punctuation
@@ -200,7 +201,8 @@ VARIATIONS = [
     V("host", HTTP2, adds(("host", "a"), ("host", "b")), laxer=EITHER),
     *(V("host", HTTP1, sets(host=name)) for name in HOSTS),
     # The target and the method
-    *(V("path", KINDS, inserts_in_path(text)) for text in ["/", "//", "/.", "/x/..", "/..", "/x"]),
+    *(V("path", KINDS, inserts_in_path(text)) for text in ["/", "//", "/.", "/x/..", "/x"]),
+    V("path", WEB, inserts_in_path("/.."), stricter=ABOVE_ROOT),
     *(V("path", KINDS, sets(path=lambda r, end=end: r.path + end)) for end in ["/", "/.", "#x", "%zz", " x", "\t"]),
     V("path", WEB, sets(path=lambda r: f"{r.path[:-1]}%{ord(r.path[-1]):x}")),
     V("path", (CALL,), sets(path="/etcdserverpb.KV/Rang%65"), stricter=METHOD_PATH),

@@ -10,14 +10,15 @@
 namespace etcdpp::net {
 namespace {
 
-/// `path` begins with a slash. A slash at its end stays.
-std::string without_dot_segments(std::string_view path) {
+/// `path` begins with a slash. A slash at its end stays. The result is empty if the path leads above the root.
+std::optional<std::string> without_dot_segments(std::string_view path) {
   std::string clean;
   for (std::string_view rest = path; !rest.empty();) {
     const std::string_view segment = rest.substr(0, rest.find('/', 1));
     rest.remove_prefix(segment.size());
     if (segment == "/..") {
-      clean.resize(std::min(clean.rfind('/'), clean.size()));
+      if (clean.empty()) return std::nullopt;
+      clean.resize(clean.rfind('/'));
     } else if (segment != "/" && segment != "/.") {
       clean.append(segment);
     }
@@ -49,10 +50,10 @@ std::optional<HttpResponse> redirect_to_clean_path(const HttpRequest& request) {
   const std::string_view target = without_origin(request.target);
   const std::string_view path = target.substr(0, target.find('?'));
   if (!path.starts_with('/') || !(path.contains("//") || path.contains("/."))) return std::nullopt;
-  std::string clean = without_dot_segments(path);
-  if (clean == path) return std::nullopt;
+  std::optional<std::string> clean = without_dot_segments(path);
+  if (!clean || *clean == path) return std::nullopt;
   HttpResponse response = HttpResponse::text(307, "Temporary Redirect\n");
-  response.headers.emplace_back("Location", as_location(clean.append(target.substr(path.size()))));
+  response.headers.emplace_back("Location", as_location(clean->append(target.substr(path.size()))));
   return response;
 }
 

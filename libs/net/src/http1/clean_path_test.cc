@@ -22,7 +22,7 @@ TEST_CASE("clean path: empty segments and dots are removed, and the query and a 
   CHECK(location_for("//health") == "/health");
   CHECK(location_for("/v3//kv/./range?a=//b/..") == "/v3/kv/range?a=//b/..");
   CHECK(location_for("/a/b/../c//") == "/a/c/");
-  CHECK(location_for("/../../a") == "/a");
+  CHECK(location_for("/a/../../b") == "none");
   CHECK(location_for("/a/..") == "/");
   CHECK(location_for("http://host//health") == "/health");
   for (const char* clean : {"/", "/health", "/a/", "/.well-known/..a", "/a%2F%2Fb", "/a?b=//", "http://host", "*"}) {

@@ -59,7 +59,7 @@ void Http2Request::begin(Head head) {
   count_request_memory();
   if (head.too_large) return refuse(431);
   if (!session_.held_requests().has_room()) return refuse(503, ": too many requests are open");
-  if (request_.method.empty() || !head.has_http_scheme || !split_target(request_)) return refuse(400);
+  if (request_.method.empty() || !head.has_http_scheme) return refuse(400);
   if (std::ranges::any_of(request_.headers, is_foreign_to_http2)) return refuse(400, ": a header is not valid in HTTP/2");
   if (const Http1Framing framing(request_.headers); head.body_follows && framing.lengths > 0) {
     std::uint64_t bytes = 0;
@@ -67,6 +67,7 @@ void Http2Request::begin(Head head) {
     if (bytes > session_.limits().max_http1_body) return refuse(413);
     announced_ = bytes;
   }
+  if (!split_target(request_)) return refuse(400);
   if (request_.lists("expect", "100-continue")) session_.submit_continue(stream_id_);
   arm_for_body();
 }
@@ -127,6 +128,8 @@ void Http2Request::stop_receiving() {
 
 void Http2Request::on_remote_end() {
   remote_closed_ = true;
+  // When curl gets an early answer, it ends its request, and then waits for a reset.
+  if (answer_sent_) return session_.reset(stream_id_, NGHTTP2_NO_ERROR);
   if (!receiving_) return;
   if (announced_ && *announced_ != request_.body.size()) return reset_as_malformed();
   stop_receiving();
@@ -250,6 +253,7 @@ std::optional<std::size_t> Http2Request::fill(char* out, std::size_t room) {
   }
   data_waiting_ = filled == 0 && !answered();
   if (answered()) {
+    answer_sent_ = true;
     if (!remote_closed_) thread_.io().arm(*this, thread_.io().now() + kLingerTime);
   } else if (exchange_ != nullptr) {
     table_.look_after(stream_id_);

@@ -103,6 +103,7 @@ class Http2Request final : public ResponseSender, private Timer, private Receive
   base::Instant taken_at_{};
   bool answer_begun_ = false;
   bool answer_ended_ = false;
+  bool answer_sent_ = false;                 // its last frame has been made
   bool data_waiting_ = false;                // nghttp2 knows that there is no data, and must be woken for more
   bool stream_open_ = true;
 };
