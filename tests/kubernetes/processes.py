@@ -17,11 +17,13 @@ class Lab:
     cleanup: ExitStack
     environment: dict
 
-    def start(self, name, program, flags):
-        """Starts a process that is killed at the end of the run. Its log is <name>.log."""
-        words = [self.programs[program], *(f"--{flag}={value}" for flag, value in flags.items())]
+    def start(self, name, program, flags, arguments=(), **options):
+        """Starts a process that is killed at the end of the run. Its log is <name>.log. `options` are for Popen."""
+        words = [self.programs[program], *arguments, *(f"--{flag}={value}" for flag, value in flags.items())]
         with open(self.folder / f"{name}.log", "ab") as log:
-            process = subprocess.Popen(words, stdout=log, stderr=log, env=self.environment, cwd=self.folder)
+            process = subprocess.Popen(
+                words, stderr=log, env=self.environment, cwd=self.folder, **{"stdout": log} | options
+            )
         self.cleanup.callback(process.wait)
         self.cleanup.callback(process.kill)
         return process

@@ -69,6 +69,16 @@ class Members:
 
         return await_that("a member leads", name_of_leader)
 
+    def id_of(self, name):
+        return f"{self.statuses()[name]['header']['member_id']:x}"
+
+    def make_leader(self, name):
+        def leads():
+            self.lab.attempt("etcdppctl", *self.arguments("move-leader", self.id_of(name)))
+            return self.leader() == name
+
+        await_that(f"{name} leads", leads)
+
     def revision(self):
         return json.loads(self.ctl("get", "any", "-wjson"))["header"]["revision"]
 

@@ -18,6 +18,7 @@ etcdpp_add_long_test(authcompat 3 [[AUTHCOMPAT_N=40 AUTHCOMPAT_SEED=$RANDOM ETCD
 # Other projects
 etcdpp_add_long_test(all_through_proxy 1 [[THROUGH=grpc-proxy ETCDPPD=$BIN/etcdppd tests/interop/run interop]])
 etcdpp_add_long_test(all_through_gateway 1 [[THROUGH=gateway ETCDPPD=$BIN/etcdppd tests/interop/run interop]])
+etcdpp_add_long_test(real_clients 20 [[tests/clients/run --bin $BIN]])
 etcdpp_add_long_test(released_programs_in_one_build 6 "tests/install/released/run ${CMAKE_CXX_COMPILER}")
 
 # Packages and other toolchains
