@@ -177,8 +177,8 @@ def files_of_others():
     for name in ("db.converted", "db.part", "db.migrated", "db.migrated.part", "db.tmp.defragmented", "tmp-copy.db"):
         write(f"{shared}/own/member/snap/{name}")
     write(f"{shared}/own/member/etcdpp/received-0000000000000009.lmdb.copy")
-    member = start(f"{shared}/own").must_be_ready()
     before = {path: digest for path, digest in contents(shared).items() if "/own/" not in path}
+    member = start(f"{shared}/own").must_be_ready()
     check_equal("snapshot save", member.ctl("snapshot", "save", f"{shared}/saved.db")[0], 0)
     os.mkfifo(at("pipe"))
     check(
