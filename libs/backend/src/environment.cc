@@ -9,6 +9,7 @@
 #include <cerrno>
 
 #include <etcdpp/base/assert.h>
+#include <etcdpp/base/no_space.h>
 
 #include "row_format.h"
 
@@ -19,8 +20,7 @@ namespace {
 constexpr std::uint64_t kSmallestMap = 1u << 20;
 
 bool is_out_of_space(int code) {
-  // EFBIG: the limit of the process or of the file system for the size of a file.
-  return code == MDB_MAP_FULL || code == ENOSPC || code == EDQUOT || code == EFBIG;
+  return code == MDB_MAP_FULL || base::is_no_space(std::error_code(code, std::generic_category()));
 }
 
 bool larger_than_memory(const std::string& path) {

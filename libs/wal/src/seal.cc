@@ -35,7 +35,7 @@ base::Result<base::BytesView> read_into(base::Bytes& buffer, const SegmentBytes&
 }
 
 /// One of the two seals at the beginning of a segment, which tell its secret. Their own length words may be damaged.
-/// Beyond `end`, the frames are unknown, and a client may have chosen the bytes.
+/// The search stops at `end`: later bytes could be a client's value that looks like a seal.
 base::Result<std::optional<Seal>> first_seal(const SegmentBytes& segment, std::uint64_t end) {
   base::Bytes buffer(kLengthWordSize + kLongestSealHead + kSealSize, '\0');
   std::uint64_t offset = 0;

@@ -51,7 +51,7 @@ void Proposer::propose_conf_change(raft::ConfChange change, Done<ResponseMessage
 void Proposer::submit(std::uint64_t id, raft::EntryType type, base::SharedBytes payload, Done<ResponseMessage> done,
                       base::Executor& home, raft::Term only_in_term, Patience patience) {
   if (const RoomFacts room = member_.room; room.stalled() || room.stands_still)
-    return done(base::Error(room.stands_still ? Errc::kDisksFull : Errc::kDiskFull));
+    return done(base::Error(room.refusal()));
   const base::Instant now = clock_.now();
   const base::Instant kept_until = patience == Patience{} ? base::Instant{} : now + patience;
   waiters_.add(id, {std::move(done), &home, now + limits_.request_timeout, now, payload.size(), kept_until});

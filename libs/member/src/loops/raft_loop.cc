@@ -65,7 +65,7 @@ bool RaftLoop::propose(std::uint64_t id, raft::EntryType type, base::SharedBytes
 bool RaftLoop::step() {
   // Reads could wait for entries that this member does not apply.
   if (const RoomFacts room = ports_.member.room; room.stalled())
-    ports_.read_indexer.fail_all(base::Error(room.stands_still ? Errc::kDisksFull : Errc::kDiskFull), answers_);
+    ports_.read_indexer.fail_all(base::Error(room.refusal()), answers_);
   bool did = ports_.read_indexer.step(answers_);
   did |= node_.step();
   if (node_.stopped()) ports_.read_indexer.fail_all(base::Error(Errc::kStopped), answers_);

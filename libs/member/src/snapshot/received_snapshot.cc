@@ -87,8 +87,12 @@ base::Result<> ReceivedSnapshot::begin_database() {
   return {};
 }
 
+bool ReceivedSnapshot::is_lack_of_room(const base::Error& error) {
+  return error.code == backend::Errc::kNoSpace || base::is_no_space(error);
+}
+
 base::Result<> ReceivedSnapshot::noted(base::Result<> result) {
-  if (result || (result.error().code != backend::Errc::kNoSpace && !base::is_no_space(result.error()))) return result;
+  if (result || !is_lack_of_room(result.error())) return result;
   lacked_room_ = true;
   return base::Error(backend::Errc::kNoSpace, result.error().context);
 }

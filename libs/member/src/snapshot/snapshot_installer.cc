@@ -4,7 +4,6 @@
 #include <utility>
 
 #include <etcdpp/base/failpoint.h>
-#include <etcdpp/base/no_space.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/small_buckets.h>
 #include <etcdpp/wal/snapshot_file.h>
@@ -43,7 +42,7 @@ base::Result<std::shared_ptr<ReceivedSnapshot>> SnapshotInstaller::begin(std::ui
   const std::uint64_t free = free_space();
   auto begun = ReceivedSnapshot::begin(ports_.state_options(), *present, cluster_id, metadata, form);
   if (!begun) {
-    if (begun.error().code == backend::Errc::kNoSpace || base::is_no_space(begun.error())) note_lack_of_room(free);
+    if (ReceivedSnapshot::is_lack_of_room(begun.error())) note_lack_of_room(free);
     underway_ = false;
     return begun.error();
   }

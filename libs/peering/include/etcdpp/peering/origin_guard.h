@@ -32,7 +32,7 @@ void ask_about_store(const AskPeer& ask, std::uint64_t cluster_id, std::function
 /// these entries, the guard stands between its raft and the network:
 ///
 /// - The member tells a leader that its log is empty. A leader that has begun empty too then sends the first entries,
-///   which ends the doubt. A restored one cannot, and sends its database.
+///   which shows that it has no data before them. A restored one cannot, and sends its database.
 /// - The member asks only empty members for their votes, and none once it has seen one with data. In a cluster that
 ///   has begun empty, such a member has a longer log, and so has one in each majority.
 ///

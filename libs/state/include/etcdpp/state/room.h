@@ -2,6 +2,8 @@
 
 #include <cstdint>
 
+#include <etcdpp/state/errc.h>
+
 namespace etcdpp::server {
 
 /// How much a member can still write, from the best case to the worst (docs/operations/space.md). Members tell each
@@ -28,6 +30,8 @@ struct alignas(4) RoomFacts {
 
   bool stalled() const { return own == Room::kNone; }
   bool ready() const { return !others_have_more && !stalled(); }
+  /// The answer to a request that could not be applied now.
+  Errc refusal() const { return stands_still ? Errc::kDisksFull : Errc::kDiskFull; }
   friend bool operator==(const RoomFacts&, const RoomFacts&) = default;
 };
 

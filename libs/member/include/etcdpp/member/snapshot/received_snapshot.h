@@ -69,6 +69,9 @@ class ReceivedSnapshot {
   /// Whether a step has failed because the disk is full.
   bool lacked_room() const { return lacked_room_; }
 
+  /// Whether the database or a file could not grow.
+  static bool is_lack_of_room(const base::Error& error);
+
   /// The free space that must be left, for the snapshot file.
   static constexpr std::uint64_t kReserve = 1u << 20;
 
