@@ -1,6 +1,7 @@
 # Fuzz targets (see tests/fuzz/README.md). The rooms are compiled a second time, with asan, ubsan and coverage.
 
-set(ETCDPP_FUZZ_FLAGS -O1 -g1 -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=all)
+# With these sanitizers, -Og compiles in half of the time of -O1.
+set(ETCDPP_FUZZ_FLAGS -Og -g1 -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=all)
 
 # etcdpp_fuzzed_room(<room>) defines the target etcdpp_<room>_fuzzed from the sources of etcdpp_<room>, when it is
 # needed first.
@@ -14,7 +15,7 @@ function(etcdpp_fuzzed_room room)
   list(TRANSFORM sources PREPEND "${folder}/" REGEX "^[^/]")
   add_library(etcdpp_${room}_fuzzed STATIC EXCLUDE_FROM_ALL ${sources})
   # Many files are compiled at a time. Otherwise, this second compilation would take a quarter of a whole build.
-  set_target_properties(etcdpp_${room}_fuzzed PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 12)
+  set_target_properties(etcdpp_${room}_fuzzed PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 16)
   target_include_directories(etcdpp_${room}_fuzzed PUBLIC "${folder}/include" "${folder}/src")
   target_compile_options(etcdpp_${room}_fuzzed PRIVATE ${ETCDPP_FUZZ_FLAGS} -fsanitize-coverage=trace-pc)
   foreach(library IN LISTS libraries)

@@ -26,6 +26,24 @@ endif()
 # What the tests with the label `quick` need.
 add_custom_target(etcdpp_quick)
 
+# etcdpp_compile_in_batches(<target>…) compiles up to 16 files as one, if ETCDPP_UNITY is on. Half of the time for a single
+# file goes into headers and their templates. Private names must then differ within a target.
+function(etcdpp_compile_in_batches)
+  set_target_properties(${ARGN} PROPERTIES UNITY_BUILD ${ETCDPP_UNITY} UNITY_BUILD_BATCH_SIZE 16)
+endfunction()
+
+# etcdpp_compile_alone(<source>…) is for files with a private name that another file of their batch has too.
+function(etcdpp_compile_alone)
+  set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+endfunction()
+
+# etcdpp_optimize_less(<target>…) is for code whose speed no user notices. It compiles in three quarters of the time.
+function(etcdpp_optimize_less)
+  foreach(target IN LISTS ARGN)
+    target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O1>)
+  endforeach()
+endfunction()
+
 # etcdpp_add_library(<room> SOURCES … DEPS … PRIVATE_DEPS …) defines the target etcdpp_<room> with the alias
 # etcdpp::<room>. Its public headers are in include/etcdpp/<room>/.
 function(etcdpp_add_library room)
@@ -34,7 +52,7 @@ function(etcdpp_add_library room)
   add_library(etcdpp::${room} ALIAS etcdpp_${room})
   target_include_directories(etcdpp_${room} PUBLIC "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>" PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/src")
   target_link_libraries(etcdpp_${room} PUBLIC ${arg_DEPS} PRIVATE $<BUILD_INTERFACE:etcdpp_options> ${arg_PRIVATE_DEPS})
-  set_target_properties(etcdpp_${room} PROPERTIES UNITY_BUILD ${ETCDPP_UNITY} UNITY_BUILD_BATCH_SIZE 8)
+  etcdpp_compile_in_batches(etcdpp_${room})
 endfunction()
 
 # etcdpp_add_known_bugs(<room> <source>…) defines etcdpp_<room>_with_bugs for the simulator: these sources once more, with
@@ -45,6 +63,7 @@ function(etcdpp_add_known_bugs room)
   target_compile_definitions(etcdpp_${room}_with_bugs PUBLIC ETCDPP_KNOWN_BUGS)
   target_include_directories(etcdpp_${room}_with_bugs PRIVATE src)
   target_link_libraries(etcdpp_${room}_with_bugs PUBLIC etcdpp::${room} PRIVATE etcdpp_options fmt::fmt)
+  etcdpp_compile_in_batches(etcdpp_${room}_with_bugs)
 endfunction()
 
 # etcdpp_add_test(<name> SOURCES … DEPS … [LABELS …] [TIMEOUT seconds] [ARGS …]) defines a doctest program, which is one
@@ -54,8 +73,8 @@ function(etcdpp_add_test name)
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE etcdpp_options ${arg_DEPS} etcdpp_doctest_main)
   # Half of the time to compile a test goes into headers, and most of the rest into optimizing code that runs only once.
-  set_target_properties(${name} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 8)
-  target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1>)
+  set_target_properties(${name} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 16)
+  target_compile_options(${name} PRIVATE -Og)
   # A test may include private headers of its own room.
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/src")
     target_include_directories(${name} PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/src")
@@ -77,6 +96,7 @@ function(etcdpp_add_tool name)
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE etcdpp_options ${arg_DEPS})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
+  etcdpp_compile_in_batches(${name})
   add_dependencies(etcdpp_quick ${name})
 endfunction()
 

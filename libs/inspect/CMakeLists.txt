@@ -32,7 +32,7 @@ etcdpp_add_test(inspect_log_test
     src/log/entries/schema_test.cc src/log/commands/dump_test.cc src/log/commands/incomplete_log_test.cc
     src/log/commands/questions_test.cc src/log/commands/salvage_test.cc src/log/commands/samples_test.cc
   DEPS etcdpp::inspect etcdpp::auth etcdpp::proto etcdpp::messages etcdpp_test_support nlohmann_json::nlohmann_json)
-set_target_properties(inspect_log_test PROPERTIES UNITY_BUILD OFF)  # each of its files has a log of its own by the same name
+etcdpp_compile_alone(src/log/commands/questions_test.cc src/log/commands/salvage_test.cc)
 
 etcdpp_add_test(inspect_database_test
   SOURCES src/database/commands_test.cc src/database/damage_test.cc src/database/lost_tree_test.cc src/database/samples_test.cc

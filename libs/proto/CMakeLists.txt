@@ -40,6 +40,7 @@ if(gRPC_FOUND)
   add_library(etcdpp_stubs STATIC EXCLUDE_FROM_ALL ${stub_sources})
   add_library(etcdpp::stubs ALIAS etcdpp_stubs)
   target_link_libraries(etcdpp_stubs PUBLIC etcdpp::messages gRPC::grpc++)
+  etcdpp_optimize_less(etcdpp_stubs)
 endif()
 
 # The codec for raft's structs is written by hand. Its headers need no generated class.

@@ -42,6 +42,7 @@ etcdpp_add_tool(raft_transcript
     transcript/verdict.cc
   DEPS etcdpp::raft fmt::fmt)
 target_include_directories(raft_transcript PRIVATE src)
+etcdpp_compile_alone(transcript/quorum_script.cc)
 file(GLOB transcripts RELATIVE "${CMAKE_SOURCE_DIR}" CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/transcripts/*/*.txt")
 add_test(NAME raft_transcripts COMMAND raft_transcript ${transcripts} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 add_test(NAME raft_transcripts_given
@@ -63,7 +64,7 @@ add_library(etcdpp_raft_with_bugs OBJECT EXCLUDE_FROM_ALL ${raft_sources})
 target_compile_definitions(etcdpp_raft_with_bugs PUBLIC ETCDPP_RAFT_CLASSIC_BUGS)
 target_include_directories(etcdpp_raft_with_bugs PUBLIC include src)
 target_link_libraries(etcdpp_raft_with_bugs PUBLIC etcdpp::base PRIVATE etcdpp_options fmt::fmt)
-set_target_properties(etcdpp_raft_with_bugs PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 8)
+set_target_properties(etcdpp_raft_with_bugs PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 16)
 etcdpp_add_test(raft_classic_bugs_test
   SOURCES nemesis/classic_bugs_test.cc nemesis/disk.cc nemesis/nemesis.cc
   DEPS etcdpp_raft_with_bugs fmt::fmt)

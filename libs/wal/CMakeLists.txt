@@ -11,4 +11,4 @@ target_include_directories(etcdpp_wal_with_bugs INTERFACE src)
 etcdpp_add_test(wal_test
   SOURCES src/archive_test.cc src/samples_test.cc src/seal_test.cc src/snapshot_file_test.cc src/wal_crash_test.cc src/wal_test.cc
   DEPS etcdpp::wal etcdpp::proto etcdpp_test_support nlohmann_json::nlohmann_json)
-set_target_properties(wal_test PROPERTIES UNITY_BUILD OFF)  # each of its files has a log of its own by the same name
+etcdpp_compile_alone(src/wal_crash_test.cc)

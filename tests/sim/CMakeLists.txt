@@ -8,7 +8,7 @@ target_link_libraries(etcdpp_sim PRIVATE etcdpp_options etcdpp_member_with_bugs 
   etcdpp_raft_with_bugs etcdpp_wal_with_bugs etcdpp_test_support etcdpp::server fmt::fmt ${CMAKE_DL_LIBS})
 target_include_directories(etcdpp_sim PRIVATE .)
 # LMDB must use the system calls that system_calls.cc defines.
-set_target_properties(etcdpp_sim PROPERTIES ENABLE_EXPORTS ON RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin" UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 4)
+set_target_properties(etcdpp_sim PROPERTIES ENABLE_EXPORTS ON RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin" UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 16)
 set_source_files_properties(system_calls.cc main.cc simulation.cc cluster.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 set_source_files_properties(main.cc PROPERTIES COMPILE_DEFINITIONS "ETCDPP_SOURCE_DIRECTORY=\"${CMAKE_SOURCE_DIR}\"")
 etcdpp_only_computes(etcdpp_sim)

@@ -47,8 +47,8 @@ foreach(source IN LISTS sources)
   string(MAKE_C_IDENTIFIER "${folder}" group)
   set_source_files_properties("${source}" PROPERTIES UNITY_GROUP "in_${group}")
 endforeach()
-# These have a private name that a file beside them has too.
-set_source_files_properties(commands/cluster/alarm_commands.cc reports/recover_histories.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+etcdpp_compile_alone(commands/cluster/alarm_commands.cc reports/recover_histories.cc)
+etcdpp_optimize_less(etcdpp_ctl)
 
 etcdpp_add_tool(etcdppctl SOURCES main.cc DEPS etcdpp_ctl)
 
