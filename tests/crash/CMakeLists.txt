@@ -8,10 +8,6 @@ target_link_libraries(unsynced_preload PRIVATE ${CMAKE_DL_LIBS})
 add_executable(lose_unsynced unsynced/lose_unsynced.cc)
 target_link_libraries(lose_unsynced PRIVATE etcdpp_options etcdpp::base)
 
-if(ETCDPP_SANITIZE)
-  message(STATUS "crash_unsynced is not registered: both the runtime of the sanitizer and the library of this test must be loaded first")
-  return()
-endif()
 if(NOT TARGET etcdppd OR NOT TARGET waldump)
   message(STATUS "crash_unsynced is not registered: there is no target etcdppd or waldump")
   return()
@@ -21,6 +17,9 @@ add_test(NAME crash_finds_missing_fdatasync COMMAND "${CMAKE_CURRENT_SOURCE_DIR}
 set_tests_properties(crash_unsynced crash_finds_missing_fdatasync PROPERTIES
   ENVIRONMENT "ETCDPPD=$<TARGET_FILE:etcdppd>;INTEROP_BUILD=${CMAKE_BINARY_DIR}/interop/unsynced;WALDUMP=$<TARGET_FILE:waldump>;LOSE_UNSYNCED=$<TARGET_FILE:lose_unsynced>;CRASH_PRELOAD=$<TARGET_FILE:unsynced_preload>"
   LABELS interop TIMEOUT 900 SKIP_RETURN_CODE 77 RESOURCE_LOCK unsynced COST 100)
+# AddressSanitizer would refuse a library that is loaded before it.
+set_tests_properties(crash_unsynced crash_finds_missing_fdatasync PROPERTIES
+  ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=path_list_append:verify_asan_link_order=0")
 etcdpp_tests_use_etcd(crash_unsynced crash_finds_missing_fdatasync)
 etcdpp_add_long_test(unsynced 31 [[CLUSTER_DURATION=30m CLUSTER_TIMEOUT=40m tests/crash/run_unsynced cluster]])
 get_test_property(crash_unsynced ENVIRONMENT environment)

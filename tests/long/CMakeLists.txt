@@ -1,6 +1,10 @@
 # What `scripts/test --long` runs: the name, an estimate of its minutes on two cores, and the command.
 # Each fuzz target adds itself (cmake/EtcdppFuzz.cmake), and so does tests/crash.
 
+# The suite with sanitizers. The linters would check the same files again.
+etcdpp_add_long_test(asan 75 [[scripts/test --under asan -LE tidy]])
+etcdpp_add_long_test(tsan 90 [[scripts/test --under tsan -LE tidy]])
+
 # Simulations
 etcdpp_add_long_test(sim 7 [[ETCDPP_SIM=$BIN/etcdpp_sim tests/sim/run 10000]])
 etcdpp_add_long_test(sim_cluster 40 [[ETCDPP_SIM=$BIN/etcdpp_sim tests/sim/run 10000 1 --cluster]])

@@ -15,7 +15,7 @@ import urllib.request
 
 sys.dont_write_bytecode = True
 from local_cluster import text
-from member import check, check_equal, end, wait_until
+from member import check, check_equal, check_memory, end, wait_until
 from members import metric
 from over_tls import Member
 from raw_calls import PUT, Call, fields, first, memory_mb, number, part, put_request, txn_request
@@ -61,12 +61,8 @@ def fill(member):
 
 def check_growth(what, member, before, most_mb):
     grown = memory_mb(member.process) - before
-    # A sanitizer keeps freed memory.
-    with open(f"/proc/{member.process.pid}/maps") as maps:
-        if "san.so" in maps.read():
-            return print(f"SKIPPED: the limit for the memory of {what}, because the server has a sanitizer", flush=True)
     print(f"{what}: memory has grown by {grown:.0f} MB", flush=True)
-    check(f"{what} take little memory", grown < most_mb, grown)
+    check_memory(f"{what} take little memory", grown < most_mb, grown, member.process.args[0])
 
 
 def unread_watches(member):

@@ -16,7 +16,7 @@ import time
 import urllib.request
 
 from frames import PREFACE, SETTINGS, call, call_headers, frame, literal, message
-from member import check, wait_until
+from member import check, check_memory, wait_until
 from robustness import WORK, Server, nested, run
 
 
@@ -154,7 +154,7 @@ def port():
         deaf.append(s)
     check("answers wait for those who do not read", all(s.recv(1, socket.MSG_PEEK) for s in deaf))
     most = server.memory_mb("VmHWM")
-    check("memory is bounded under attack", most < memory + 300, f"{memory} MB before, {most} MB at most")
+    check_memory("memory is bounded under attack", most < memory + 300, f"{memory} MB before, {most} MB at most", server.process.args[0])
     honest.finish()
     print(f"  honest client: {honest.rounds} rounds, slowest {honest.slowest:.2f} s; memory {memory} MB before, {most} MB at most", flush=True)
 

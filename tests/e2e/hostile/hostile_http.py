@@ -23,7 +23,7 @@ from multiprocessing import Event, Pipe, Process
 sys.dont_write_bytecode = True
 import member
 from frames import PREFACE, SETTINGS, call_headers, frame, literal, message, request_headers, varint
-from member import check, free_port
+from member import check, check_memory, free_port
 from over_tls import Member, secured
 
 MOST_GROWTH_MB = 100  # the median of several runs
@@ -281,12 +281,13 @@ def attack(server, how, seconds, idle_mb):
     if not check(f"{name}: the server lives", server.process.poll() is None, server.log()[-2000:]):
         member.end()
     check(f"{name}: the honest client got its answers", times)
-    check(f"{name}: memory", peak - idle_mb < MOST_GROWTH_MB_ONCE or sanitized(server), f"{idle_mb} MB idle, {peak} MB at most")
-    deadline = time.monotonic() + SECONDS_TO_GIVE_BACK
+    program = server.process.args[0]
+    check_memory(f"{name}: memory", peak - idle_mb < MOST_GROWTH_MB_ONCE, f"{idle_mb} MB idle, {peak} MB at most", program)
+    deadline = time.monotonic() + (0 if member.sanitized(program) else SECONDS_TO_GIVE_BACK)
     while rss_mb(server) > idle_mb + MOST_KEPT_MB and time.monotonic() < deadline:
         time.sleep(0.05)
     kept = rss_mb(server) - idle_mb
-    check(f"{name}: memory goes back to the system", kept <= MOST_KEPT_MB or sanitized(server), f"{kept} MB over idle after {SECONDS_TO_GIVE_BACK} s")
+    check_memory(f"{name}: memory goes back to the system", kept <= MOST_KEPT_MB, f"{kept} MB over idle after {SECONDS_TO_GIVE_BACK} s", program)
     return peak - idle_mb, kept, max(times or [60.0])
 
 
@@ -318,12 +319,6 @@ def descriptors(options, work):
 def rss_mb(server):
     with open(f"/proc/{server.process.pid}/status") as f:
         return next(int(line.split()[1]) // 1024 for line in f if line.startswith("VmRSS"))
-
-
-def sanitized(server):
-    with open(server.process.args[0], "rb") as f:
-        program = f.read()
-    return b"__asan_" in program or b"__tsan_" in program
 
 
 def main():

@@ -22,7 +22,7 @@ import threading
 import time
 
 sys.dont_write_bytecode = True
-from member import check, check_time, end  # noqa: E402
+from member import check, check_memory, check_time, end  # noqa: E402
 from over_tls import Member  # noqa: E402
 from sides import slow_readers  # noqa: E402
 
@@ -140,8 +140,6 @@ def main():
     member = None
     try:
         member = Member(options.ctl, options.server, os.path.join(directory, "data"), preexec=unprivileged).must_be_ready()
-        with open(options.server, "rb") as program:
-            sanitized = b"__asan_" in program.read()
         fill(member, options.keys)
         member.ctl("put", "list/00000001", "again")
         check_without_thread(member, options.keys)
@@ -168,10 +166,7 @@ def main():
         check(f"a snapshot of {snapshot.answer_bytes} bytes takes {took:.2f} s beside them", whole and snapshot.answer_bytes > options.keys * 256)
 
         growth = anonymous_mb(member) - before
-        if sanitized:
-            print(f"SKIPPED: growth of {growth:.1f} MB is a sanitizer's")
-        else:
-            check(f"the server's own memory grows by {growth:.1f} MB", growth < GROWTH_MB)
+        check_memory(f"the server's own memory grows by less than {GROWTH_MB} MB", growth < GROWTH_MB, growth, options.server)
         waits = prober.finish()
         print(f"{len(waits)} reads beside them: half within {waits[len(waits) // 2] * 1000:.1f} ms, the slowest took {waits[-1] * 1000:.1f} ms")
         check("reads beside them are answered", prober.failures == 0)

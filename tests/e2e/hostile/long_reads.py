@@ -15,7 +15,7 @@ import tempfile
 import time
 
 sys.dont_write_bytecode = True
-from member import Member, check, check_equal, check_time, end
+from member import Member, check, check_equal, check_memory, check_time, end
 from raw_calls import PUT, RANGE, Call, Honest, fields, first, memory_mb, number, part, put_request, range_request, txn_request
 from sides.slow_readers import SlowReader
 
@@ -85,7 +85,7 @@ def main():
               sum(f == 3 for f, _ in fields(deleted)) == options.keys + 1)
         check_equal("nothing is left", first(Call(port, b"Range", range_request(count_only=True)).answer(), 4), 0)
         grown = memory_mb(server.process) - idle
-        check(f"memory has grown by {grown:.0f} MB", grown < 100)
+        check_memory("memory grows by less than 100 MB", grown < 100, grown, options.server)
     finally:
         if honest:
             honest.end()

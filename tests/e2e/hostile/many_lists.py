@@ -28,6 +28,7 @@ import time
 sys.dont_write_bytecode = True
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 sys.path.insert(0, os.path.join(ROOT, "bench"))
+from member import sanitized as has_sanitizer
 from sides import slow_readers
 from sides.servers import Server
 
@@ -62,8 +63,7 @@ class LimitedServer(Server):
 
     def start(self):
         limit = self.options.data_limit_mb << 20
-        program = open(self.program, "rb").read()
-        sanitized = b"__asan_" in program or b"__tsan_" in program
+        sanitized = has_sanitizer(self.program)
         if self.options.cgroup:
             with open(os.path.join(self.options.cgroup, "cgroup.procs"), "w") as procs:
                 procs.write(str(os.getpid()))

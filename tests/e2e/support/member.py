@@ -39,6 +39,19 @@ def check_time(what, seconds, limit):
         check(f"{what} takes at most {limit} s", seconds <= limit, seconds)
 
 
+def sanitized(program):
+    with open(program, "rb") as file:
+        code = file.read()
+    return b"__asan_" in code or b"__tsan_" in code
+
+
+def check_memory(what, good, detail, program):
+    """A check of the program's memory. That of a program with a sanitizer is mostly the sanitizer's."""
+    if sanitized(program):
+        return print(f"SKIPPED: the limits of memory, because {os.path.basename(program)} has a sanitizer", flush=True)
+    return check(what, good, detail)
+
+
 def end():
     """What a test that has come to its end says and exits with."""
     print(f"{len(failures)} of {checks} checks failed" if failures else f"{checks} checks passed", flush=True)

@@ -18,7 +18,7 @@ import time
 
 from certificates import client_context
 from frames import call, message
-from member import check, check_equal, end, wait_until
+from member import check, check_equal, check_memory, end, wait_until
 from raw_calls import memory_mb, part
 from tls_members import TlsMembers, encoded, is_served
 
@@ -34,13 +34,9 @@ def connect(port):
     return socket.create_connection(("127.0.0.1", port), timeout=60)
 
 
-def check_memory(member, what, got, most):
-    with open(member.process.args[0], "rb") as file:
-        program = file.read()
-    if b"__asan_" in program or b"__tsan_" in program:
-        return print(f"SKIPPED: the limit for {what}, because the server has a sanitizer", flush=True)
+def check_at_most(member, what, got, most):
     print(f"{what}: {got:.1f}", flush=True)
-    check(f"{what} is at most {most}", got <= most, got)
+    check_memory(f"{what} is at most {most}", got <= most, got, member.process.args[0])
 
 
 def idle_connections(members, member):
@@ -62,7 +58,7 @@ def idle_connections(members, member):
     idle = [used_once() for _ in range(20)]
     before = memory_mb(member.process)
     idle += [used_once() for _ in range(IDLE)]
-    check_memory(member, "KB of an idle connection", (memory_mb(member.process) - before) * 1024 / IDLE, MOST_IDLE_KB)
+    check_at_most(member, "KB of an idle connection", (memory_mb(member.process) - before) * 1024 / IDLE, MOST_IDLE_KB)
     for stream in idle:
         stream.close()
 
@@ -100,7 +96,7 @@ def floods(members, member, seconds):
     before, lines = memory_mb(member.process), member.log().count("\n")
     silent = [connect(ports[i % 2]) for i in range(SILENT)]
     check("both ports serve beside silent connections", all(is_served(port, members.context) for port in ports))
-    check_memory(
+    check_at_most(
         member, "KB of a silent connection", (memory_mb(member.process) - before) * 1024 / SILENT, MOST_SILENT_KB
     )
 
@@ -121,7 +117,7 @@ def floods(members, member, seconds):
         stream.join()
     took = time.monotonic() - begin
     print(f"{sum(s.refused for s in streams)} refused handshakes; the longest honest put took {max(waits):.2f} s")
-    check_memory(member, "MB of growth", most - before, MOST_GROWTH_MB)
+    check_at_most(member, "MB of growth", most - before, MOST_GROWTH_MB)
     check_equal("there was no election", {members.status(m)["raftTerm"] for m in members.all.values()}, {term})
     logged = member.log().count("\n") - lines
     check("the log tells, but is not flooded", 0 < logged < 50 + 2 * took, logged)
