@@ -14,15 +14,16 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
 
 from member import ENV, Member, check, check_equal, end, free_port, read
+from moments import await_moment
 from page import pattern, steps
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
 PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "operations", "go-back.md")
 WORK = tempfile.mkdtemp(prefix="etcdpp-go-back-page-")
 PLACES = {place: WORK + place for place in ("/var/lib/etcd", "/var/backups", "/etc/default", "/etc/systemd/system")}
+ARCHIVE = PLACES["/var/backups"] + "/etcd-archive"
 # Only root can give files away, and only to a user that exists.
 PRELUDE = """
 chown() { test "$1 $2" = "-R etcd:"; }
@@ -52,10 +53,9 @@ class Page:
     def lose_prefix(self):
         for key in ("/shop/bread", "/shop/cheese", "/other"):
             self.member.ctl("put", key, "fresh")
-        time.sleep(2)
-        self.wanted = time.time()
-        time.sleep(1.5)
+        self.wanted = await_moment(self.member, ARCHIVE)
         check_equal("the prefix is lost", self.member.ctl("del", "--prefix", "/shop/"), (0, "2\n"))
+        await_moment(self.member, ARCHIVE)
 
     def moved(self, text):
         for place, here in PLACES.items():
@@ -64,7 +64,7 @@ class Page:
 
     def run(self, command):
         if self.wanted:
-            command = command.replace("--to-time 10m", f"--to-time {time.time() - self.wanted:.2f}s")
+            command = command.replace("--to-time 10m", f"--to-time {self.wanted}")
         environment = ENV | {"PATH": ":".join([os.path.dirname(CTL), os.path.dirname(SERVER), os.environ["PATH"]]), "ETCDCTL_ENDPOINTS": f"127.0.0.1:{self.port}"}
         done = subprocess.run(["bash", "-c", PRELUDE + self.moved(command)], cwd=WORK, env=environment, text=True, timeout=120, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)

@@ -86,10 +86,10 @@ def use_etcd3gw(port):
         check("a lock is held", lock.is_acquired())
         check("nobody else gets it", not client.lock("guarded", ttl=60).acquire())
     check("a lock is released", not lock.is_acquired())
-    lock = client.lock("short", ttl=2)
+    lock = client.lock("short", ttl=5)
     check("a lock with a short lease is taken", lock.acquire() and lock.is_acquired())
-    for _ in range(4):
-        time.sleep(1)
+    for _ in range(30):
+        time.sleep(0.2)
         lock.refresh()
     check("it is held as long as its lease is renewed", lock.is_acquired())
     wait_until("it is lost when its lease ends", lambda: not lock.is_acquired())

@@ -10,6 +10,7 @@ away, and bring a deleted prefix back.
 
 import argparse
 import base64
+import datetime
 import filecmp
 import glob
 import http.client
@@ -25,6 +26,7 @@ import time
 
 from etcd_tools import etcd_tools
 from member import ENV, Member, check, check_equal, end, wait_until
+from moments import await_moment
 
 parser = argparse.ArgumentParser()
 parser.add_argument("ctl", type=os.path.abspath)
@@ -313,17 +315,19 @@ def deleted_prefix():
     for n in range(20):
         member.ctl("put", f"/shop/{n}", "wanted")
     member.ctl("put", "/other", "before")
-    time.sleep(2.5)
-    wanted = time.time()
-    time.sleep(1.5)
+    wanted = await_moment(member, at("shop-archive"))
     check_equal("the prefix is deleted", member.ctl("del", "--prefix", "/shop/"), (0, "20\n"))
     member.ctl("put", "/other", "after")
-    time.sleep(1.5)
-    code, told, err = restore(at("shop-archive"), at("shop.etcd"), "--to-time", f"{time.time() - wanted:.1f}s", "--data-dir", at("found.etcd"))
+    await_moment(member, at("shop-archive"))
+    code, told, err = restore(at("shop-archive"), at("shop.etcd"), "--to-time", wanted, "--data-dir", at("found.etcd"))
     check("the time is restored", code == 0 and told["revision"] == 22, (told, err))
     check_equal("the prefix is there again", {row["key"]: row["value"] for row in dump("export", at("found.etcd"))}, {f"/shop/{n}": "wanted" for n in range(20)} | {"/other": "before"})
     code, _, err = restore(at("shop-archive"), at("shop.etcd"), "--to-time", "2020-01-01T00:00:00Z", "--data-dir", at("old.etcd"))
     check("a time before the archive is refused, with those that it knows", code == 1 and "know the times from 20" in err, err)
+    before = time.time()
+    err = restore(at("shop-archive"), at("shop.etcd"), "--to-time", "90m", "--data-dir", at("old.etcd"))[2]
+    meant = datetime.datetime.fromisoformat(re.search(r"(\S+) is before them", err)[1]).timestamp()
+    check("a duration counts back from now", before - 0.002 <= meant + 90 * 60 <= time.time(), err)
     code, _, err = restore(at("shop.etcd"), "--to-time", "1s", "--data-dir", at("old.etcd"))
     check("without an archive there are no times", code == 1 and "--wal-archive" in err, err)
     check("nothing was written", not glob.glob(at("old.etcd*")))

@@ -14,6 +14,7 @@ import subprocess
 import urllib.request
 
 from member import check, check_equal, free_port, read, wait_until
+from moments import await_moment
 from restoring import (
     CTL,
     PATIENCE,
@@ -38,12 +39,6 @@ PEERS = {name: f"http://127.0.0.1:{free_port()}" for name in ("m1", "m2", "m3")}
 CLUSTER = ",".join(f"{name}={url}" for name, url in PEERS.items())
 FIRST = ("--name", "m1", "--initial-cluster", CLUSTER, "--initial-advertise-peer-urls", PEERS["m1"])
 AWKWARD = "Ann's récupéré $HOME"
-
-
-def await_moment(member, archive):
-    index = member.call("/v3/maintenance/status", {})["raftAppliedIndex"]
-    files = f"{archive}/*/moments"
-    wait_until("the moment is noted", lambda: any(f" {index} " in read(path) for path in glob.glob(files)), PATIENCE)
 
 
 def paste_start_commands(commands):
