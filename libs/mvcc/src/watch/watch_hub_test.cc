@@ -357,7 +357,9 @@ TEST_CASE("watch hub: events that a filter drops count towards the work of a ste
 }
 
 TEST_CASE("watch hub: a very long response takes many steps, holds back progress, and ends with its watcher") {
-  Hub h({}, {.events_per_slice = 10});
+  WatchHubOptions options;
+  options.events_per_slice = 10;
+  Hub h({}, options);
   std::vector<std::pair<std::string, std::optional<std::string>>> changes;
   for (int i = 0; i < 200; ++i) changes.emplace_back(std::to_string(i), "v");
   h.store.apply(changes);

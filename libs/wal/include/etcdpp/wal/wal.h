@@ -46,9 +46,9 @@ struct Options {
   /// Measures writes and syncs. Without it, nothing is measured.
   const base::Clock* clock = nullptr;
   /// Called with the duration of each fdatasync of a segment (`etcd_disk_wal_fsync_duration_seconds`).
-  std::function<void(base::Duration)> on_sync;
+  std::function<void(base::Duration)> on_sync{};
   /// Called with the size and the duration of each write (`etcd_disk_wal_write_bytes_total`, `…_write_duration_seconds`).
-  WriteObserver on_write;
+  WriteObserver on_write{};
   /// The owner calls Wal::make_room() before it appends, and a full disk is no error. A segment then grows on until there is
   /// room for the next one. The owner also calls Preallocator::try_again().
   bool outlasts_full_disk = false;
