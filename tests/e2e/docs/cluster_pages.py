@@ -304,7 +304,8 @@ def turning_tls_on(settings):
                 check_equal(f"{heading}: commands for {name}", network.play(page[heading], on=name), count)
 
         def refused(what, command, cause):
-            code, printed = network.shell(None, command)
+            # etcdppctl ends as soon as it knows the cause. It must have the time to find it.
+            code, printed = network.shell(None, command + " --dial-timeout 60s --command-timeout 60s")
             check(f"{what} is refused with its cause", code != 0 and cause in printed, printed)
 
         network.found("etcdppd", settings)

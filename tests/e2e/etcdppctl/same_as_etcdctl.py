@@ -141,6 +141,8 @@ def interrupt(pairs):
     deadline, quiet_since, before = time.monotonic() + 5, time.monotonic(), None
     while time.monotonic() < deadline and any(pair.process.poll() is None for pair in pairs):
         now = [pair.output() for pair in pairs]
+        if any(now) and not any(before or ()):
+            deadline += LIMIT_SECONDS  # The line has an answer, so the slower ones get time for theirs.
         if now != before:
             before, quiet_since = now, time.monotonic()
         elif time.monotonic() > quiet_since + 0.2 and all(now) and len({pair.plain(output) for pair, output in zip(pairs, now)}) == 1:

@@ -194,12 +194,12 @@ lease revoke LEASE -w fields
 lease revoke LEASE -w table
 lease grant
 lease grant x
+lease list extra
 lease grant 0
 lease revoke
 lease revoke zz
 lease timetolive
 lease timetolive zz
-lease list extra
 lease keep-alive
 lease keep-alive zz
 lease nosuch
