@@ -304,8 +304,7 @@ def turning_tls_on(settings):
                 check_equal(f"{heading}: commands for {name}", network.play(page[heading], on=name), count)
 
         def refused(what, command, cause):
-            # etcdppctl ends as soon as it knows the cause. It must have the time to find it.
-            code, printed = network.shell(None, command + " --dial-timeout 60s --command-timeout 60s")
+            code, printed = network.shell(None, command)
             check(f"{what} is refused with its cause", code != 0 and cause in printed, printed)
 
         network.found("etcdppd", settings)
@@ -319,7 +318,7 @@ def turning_tls_on(settings):
         check_equal("commands to move the clients", network.play(page["Move the clients"]), 5)
         on_each("Close the plain ports", 4)
         check("no plain URL is left", "http:" not in network.run(None, "etcdppctl member list"))
-        refused("a client without TLS", "env -i $(which etcdppctl) --endpoints 10.0.0.1:2379 get kept", "the member speaks TLS")
+        refused("a client without TLS", "env -i $(which etcdppctl) --endpoints 10.0.0.1:2379 --command-timeout 60s get kept", "the member speaks TLS")
 
         network.run(None, "cp operator.pem old-operator.pem")
         processes = [network.machines[name].process for name in names]
