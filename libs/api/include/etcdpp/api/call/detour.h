@@ -21,7 +21,7 @@ namespace etcdpp::server {
 /// Threads: any. Limit: a table of fixed size remembers the writes, and one may push another out of it.
 class Detour {
  public:
-  /// The cause is told at this attempt. A write that picks one of three endpoints by chance gets there in 1 of 3^8 cases.
+  /// The cause is told at this attempt. With three endpoints picked by chance, one of 3^8 writes gets that far.
   static constexpr unsigned kAttempts = 8;
   /// A later call with the same bytes is another write.
   static constexpr base::Duration kLongestPause = std::chrono::milliseconds(500);
