@@ -13,6 +13,9 @@ namespace {
 
 /// A producer is asked for more until this many bytes of JSON wait for the client.
 constexpr std::size_t kMostAhead = 64 * 1024;
+/// A watch response of up to this size stays one chunk, because etcd3gw parses chunks instead of lines. An event with
+/// two values of the default largest size fits.
+constexpr std::size_t kLargestWholeMessage = 4 << 20;
 constexpr std::size_t kPiece = 16 * 1024;
 
 /// If more than this many bytes of answers wait on a stream, its requests wait, too. So a client that sends many requests
@@ -193,9 +196,11 @@ std::expected<bool, net::Status> GatewayCall::send_part(Message& message) {
   };
   const auto malformed = [] { return std::unexpected(net::Status{net::StatusCode::kInternal, "etcdserver: the answer has no form in JSON"}); };
   if (!write(std::exchange(message.head, {}))) return malformed();
-  // Other calls share these pieces, but not their JSON. So they are converted only as the client reads.
+  // Other calls share these pieces, but not their JSON. So those of a large message are converted only as the client reads.
+  std::size_t shared_bytes = 0;
+  for (const auto& shared : message.tail) shared_bytes += shared.view().size();
   while (message.tail_sent < message.tail.size()) {
-    if (response_.pending_bytes() >= kMostAhead) {
+    if (shared_bytes > kLargestWholeMessage && response_.pending_bytes() >= kMostAhead) {
       response_.flush();
       return false;
     }

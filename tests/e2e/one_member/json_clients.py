@@ -69,9 +69,15 @@ def use_etcd3gw(port):
     for value in (b"1", long, b"3"):
         client.put("w/1", value)
     client.delete("w/1")
-    got = [events.get(timeout=10) for _ in range(4)]
+    got = [events.get(timeout=60) for _ in range(4)]
     check_equal("a watch delivers each event", [event["kv"].get("value") for event in got], [b"1", long, b"3", None])
     check_equal("the last one is a deletion", got[-1].get("type"), "DELETE")
+    cancel()
+
+    # A watcher that is behind gets these events in one response. etcd3gw needs it in one chunk.
+    stream, cancel = client.watch_prefix("w/", start_revision=int(got[0]["kv"]["mod_revision"]))
+    threading.Thread(target=lambda past=stream: [events.put(event) for event in past], daemon=True).start()
+    check_equal("a watch delivers past events", [events.get(timeout=60) for _ in got], got)
     cancel()
 
     # Leases and locks.
