@@ -42,7 +42,7 @@ std::string_view level_name(LogLevel level) {
 }
 
 void append_json_string(std::string& out, std::string_view text) {
-  // A URL can get into any field, also from the records of members that etcd has accepted.
+  // Any field may hold a URL with a password, such as a member's URL that was stored by etcd.
   base::append_json_string(base::without_url_passwords(text), {.named = "\n\r\t", .html = false, .del = true}, out);
 }
 

@@ -13,7 +13,7 @@ namespace {
 
 /// A producer is asked for more until this many bytes of JSON wait for the client.
 constexpr std::size_t kMostAhead = 64 * 1024;
-/// A watch response of up to this size stays one chunk, because etcd3gw parses chunks instead of lines. An event with
+/// A watch response of up to this size stays one HTTP chunk, because etcd3gw parses chunks instead of lines. An event with
 /// two values of the default largest size fits.
 constexpr std::size_t kLargestWholeMessage = 4 << 20;
 constexpr std::size_t kPiece = 16 * 1024;

@@ -38,7 +38,7 @@ struct ModelMember {
   std::vector<ModelStream*> streams;
 };
 
-/// A Watch stream with the liberties of etcd: it takes requests late, lets watchers catch up at their own pace, drops
+/// A Watch stream that behaves as etcd's may: it takes requests late, lets watchers catch up at their own pace, drops
 /// requests for progress, and has one queue for confirmations and another for all else.
 class ModelStream final : public net::GrpcClientCall {
  public:

@@ -47,7 +47,7 @@ class Errand : public std::enable_shared_from_this<Errand>, private net::Timer {
   virtual void on_cancelled() {}
 
   /// Sends a transaction that may be repeated. While the cluster has no leader or no room for it, it is repeated: for
-  /// the time that any other request gets, or for a minute if there is no call. One at a time.
+  /// the request timeout while a client waits, and for a minute otherwise. Only one transaction may be under way.
   ///
   /// An attempt that was given up may still be executed. If that happens within a minute, `unheard` gets its answer.
   /// It also gets the answer for which end() did not wait.

@@ -42,7 +42,7 @@ struct DerElement {
 };
 
 /// Reads elements of DER one after the other, as strictly as Go does: lengths and integers must have their shortest
-/// form. As in Go, nobody objects to elements that stay unread.
+/// form. As in Go, it is no error if the input has further elements after those that are read.
 ///
 /// A reader and those that enter() makes share one flag. The first fault clears it, and from then on all results are
 /// empty. So a parser reads a whole structure, and looks at the flag once.
