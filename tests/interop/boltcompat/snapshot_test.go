@@ -42,8 +42,9 @@ func number(t *testing.T, variable string, otherwise int) int {
 }
 
 // saveSnapshot does what `etcdctl snapshot save` does, and holds the stream to its rules.
-func saveSnapshot(t *testing.T, ctx context.Context, client *clientv3.Client, path string) error {
+func saveSnapshot(t *testing.T, ctx context.Context, server *harness.Server, client *clientv3.Client, path string) error {
 	t.Helper()
+	server.AwaitVersions(t)
 	stream, err := pb.NewMaintenanceClient(client.ActiveConnection()).Snapshot(ctx, &pb.SnapshotRequest{})
 	if err != nil {
 		return err
@@ -56,8 +57,7 @@ func saveSnapshot(t *testing.T, ctx context.Context, client *clientv3.Client, pa
 		if err != nil {
 			return fmt.Errorf("after %d of %d bytes: %w", got, total, err)
 		}
-		// etcd knows its storage version a few seconds after its first start.
-		if response.Version != "3.7.0" && os.Getenv("ETCD") != "1" || len(response.Blob) > 32<<10 {
+		if response.Version != "3.7.0" || len(response.Blob) > 32<<10 {
 			t.Errorf("a message with version %q and a blob of %d bytes", response.Version, len(response.Blob))
 		}
 		must[int](t)(out.Write(response.Blob))
@@ -297,13 +297,13 @@ func TestSnapshotsUnderLoad(t *testing.T) {
 	sameCompaction := 0
 	for i := range count {
 		path := filepath.Join(folder, "saved.db")
-		if err := saveSnapshot(t, ctx, client, path); err != nil {
+		if err := saveSnapshot(t, ctx, server, client, path); err != nil {
 			t.Fatal(err)
 		}
 		c := contentsOf(t, path)
 		if i == count/2 {
 			status := must[snapshot.Status](t)(snapshot.NewV3(zap.NewNop()).Status(path))
-			if status.Revision != c.rows[len(c.rows)-1].main || status.Version != "3.7.0" && os.Getenv("ETCD") != "1" {
+			if status.Revision != c.rows[len(c.rows)-1].main || status.Version != "3.7.0" {
 				t.Errorf("snapshot status: %+v of revision %d", status, c.revision)
 			}
 		}
@@ -387,7 +387,7 @@ func TestEtcdutlRestoresALiveMembersSnapshot(t *testing.T) {
 	must[*clientv3.CompactResponse](t)(client.Compact(ctx, 300, clientv3.WithCompactPhysical()))
 	before := keyState(t, ctx, server)
 	saved := filepath.Join(t.TempDir(), "saved.db")
-	if err := saveSnapshot(t, ctx, client, saved); err != nil {
+	if err := saveSnapshot(t, ctx, server, client, saved); err != nil {
 		t.Fatal(err)
 	}
 	compareRestored(t, ctx, saved, before)
@@ -416,7 +416,7 @@ func TestAbandonedSnapshots(t *testing.T) {
 	for i := range 6 {
 		path := filepath.Join(t.TempDir(), fmt.Sprint(i))
 		group.Go(func() {
-			if err := saveSnapshot(t, ctx, client, path); err != nil {
+			if err := saveSnapshot(t, ctx, server, client, path); err != nil {
 				t.Error(err)
 			}
 		})
