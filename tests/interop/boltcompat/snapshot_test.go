@@ -41,10 +41,9 @@ func number(t *testing.T, variable string, otherwise int) int {
 	return must[int](t)(strconv.Atoi(text))
 }
 
-// saveSnapshot does what `etcdctl snapshot save` does, and holds the stream to its rules.
-func saveSnapshot(t *testing.T, ctx context.Context, server *harness.Server, client *clientv3.Client, path string) error {
+// saveSnapshot does what `etcdctl snapshot save` does, and holds the stream to its rules. The member must know its versions.
+func saveSnapshot(t *testing.T, ctx context.Context, client *clientv3.Client, path string) error {
 	t.Helper()
-	server.AwaitVersions(t)
 	stream, err := pb.NewMaintenanceClient(client.ActiveConnection()).Snapshot(ctx, &pb.SnapshotRequest{})
 	if err != nil {
 		return err
@@ -283,6 +282,7 @@ func load(t *testing.T, ctx context.Context, server *harness.Server, writers int
 func TestSnapshotsUnderLoad(t *testing.T) {
 	count := number(t, "SNAPSHOTS", 24)
 	server := harness.Start(t, harness.Subject(t), harness.Options{Flags: []string{"--max-wals=0", "--snapshot-count=5000"}})
+	server.AwaitVersions(t)
 	ctx, stop := context.WithCancel(context.Background())
 	wait, writes := load(t, ctx, server, 4)
 	defer wait()
@@ -297,7 +297,7 @@ func TestSnapshotsUnderLoad(t *testing.T) {
 	sameCompaction := 0
 	for i := range count {
 		path := filepath.Join(folder, "saved.db")
-		if err := saveSnapshot(t, ctx, server, client, path); err != nil {
+		if err := saveSnapshot(t, ctx, client, path); err != nil {
 			t.Fatal(err)
 		}
 		c := contentsOf(t, path)
@@ -379,6 +379,7 @@ func TestSnapshotsUnderLoad(t *testing.T) {
 func TestEtcdutlRestoresALiveMembersSnapshot(t *testing.T) {
 	ctx := harness.Context(t)
 	server := harness.Start(t, harness.Subject(t), harness.Options{})
+	server.AwaitVersions(t)
 	client := server.Client(t)
 	lease := must[*clientv3.LeaseGrantResponse](t)(client.Grant(ctx, 3000))
 	for i := range 500 {
@@ -387,7 +388,7 @@ func TestEtcdutlRestoresALiveMembersSnapshot(t *testing.T) {
 	must[*clientv3.CompactResponse](t)(client.Compact(ctx, 300, clientv3.WithCompactPhysical()))
 	before := keyState(t, ctx, server)
 	saved := filepath.Join(t.TempDir(), "saved.db")
-	if err := saveSnapshot(t, ctx, server, client, saved); err != nil {
+	if err := saveSnapshot(t, ctx, client, saved); err != nil {
 		t.Fatal(err)
 	}
 	compareRestored(t, ctx, saved, before)
@@ -397,6 +398,7 @@ func TestEtcdutlRestoresALiveMembersSnapshot(t *testing.T) {
 func TestAbandonedSnapshots(t *testing.T) {
 	ctx := harness.Context(t)
 	server := harness.Start(t, harness.Subject(t), harness.Options{})
+	server.AwaitVersions(t)
 	client := server.Client(t)
 	for i := range 300 {
 		must[*clientv3.PutResponse](t)(client.Put(ctx, fmt.Sprintf("key/%d", i), string(make([]byte, 30_000))))
@@ -416,7 +418,7 @@ func TestAbandonedSnapshots(t *testing.T) {
 	for i := range 6 {
 		path := filepath.Join(t.TempDir(), fmt.Sprint(i))
 		group.Go(func() {
-			if err := saveSnapshot(t, ctx, server, client, path); err != nil {
+			if err := saveSnapshot(t, ctx, client, path); err != nil {
 				t.Error(err)
 			}
 		})

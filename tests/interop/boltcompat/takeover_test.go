@@ -215,8 +215,9 @@ func TestTakeoverUnderKill9(t *testing.T) {
 	}
 	must[*clientv3.CompactResponse](t)(client.Compact(ctx, before.Revision+100, clientv3.WithCompactPhysical()))
 	after := keyState(t, ctx, taken)
+	taken.AwaitVersions(t)
 	saved := filepath.Join(t.TempDir(), "saved.db")
-	if err := saveSnapshot(t, ctx, taken, client, saved); err != nil {
+	if err := saveSnapshot(t, ctx, client, saved); err != nil {
 		t.Fatal(err)
 	}
 	compareRestored(t, ctx, saved, after)
