@@ -24,11 +24,12 @@ etcdpp_add_library(raft
     src/tracker.cc
     src/types.cc
     src/unstable.cc
+    src/floor.cc
   DEPS etcdpp::base
   PRIVATE_DEPS fmt::fmt)
 
 etcdpp_add_test(raft_test
-  SOURCES src/conf_change_test.cc src/hostile_test.cc src/node_test.cc src/quorum_test.cc src/raft_log_test.cc src/raw_node_test.cc src/shortcuts_test.cc src/snapshot_test.cc
+  SOURCES src/conf_change_test.cc src/hostile_test.cc src/node_test.cc src/quorum_test.cc src/raft_log_test.cc src/raw_node_test.cc src/shortcuts_test.cc src/snapshot_test.cc src/floor_test.cc
   DEPS etcdpp::raft fmt::fmt)
 
 etcdpp_add_tool(raft_transcript
@@ -43,7 +44,7 @@ etcdpp_add_tool(raft_transcript
   DEPS etcdpp::raft fmt::fmt)
 target_include_directories(raft_transcript PRIVATE src)
 etcdpp_compile_alone(transcript/quorum_script.cc)
-file(GLOB transcripts RELATIVE "${CMAKE_SOURCE_DIR}" CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/transcripts/*/*.txt")
+file(GLOB_RECURSE transcripts RELATIVE "${CMAKE_SOURCE_DIR}" CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/transcripts/*.txt")
 add_test(NAME raft_transcripts COMMAND raft_transcript ${transcripts} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 add_test(NAME raft_transcripts_given
   COMMAND sh -c "test -d ../shared/testdata/raft || { echo 'SKIPPED: ../shared/testdata/raft (transcripts of etcd-raft) is not here'; exit 77; }; exec $<TARGET_FILE:raft_transcript> ../shared/testdata/raft/*/*.txt"
@@ -56,7 +57,8 @@ etcdpp_add_test(raft_transcript_test
 etcdpp_add_tool(raft_nemesis SOURCES nemesis/disk.cc nemesis/main.cc nemesis/nemesis.cc DEPS etcdpp::raft fmt::fmt)
 target_include_directories(raft_nemesis PRIVATE src)
 add_test(NAME raft_nemesis COMMAND raft_nemesis --seeds 1 1000)
-set_tests_properties(raft_nemesis PROPERTIES TIMEOUT 300)
+add_test(NAME raft_nemesis_lost_logs COMMAND raft_nemesis --lose-logs --seeds 1 500)
+set_tests_properties(raft_nemesis raft_nemesis_lost_logs PROPERTIES TIMEOUT 300)
 
 # The same sources, with known bugs compiled in, to show that the nemesis and the simulator find them.
 get_target_property(raft_sources etcdpp_raft SOURCES)

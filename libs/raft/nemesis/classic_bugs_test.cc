@@ -24,7 +24,7 @@ std::uint64_t first_violation(ClassicBug bug, std::uint64_t seeds, std::string& 
   nemesis::Totals totals;
   std::uint64_t found = 0;
   for (std::uint64_t seed = where_to_begin(bug); seed < where_to_begin(bug) + seeds && found == 0; ++seed) {
-    broken = nemesis::run(seed, totals);
+    broken = nemesis::run(seed, totals, bug >= ClassicBug::kNoFloor ? nemesis::Logs::kLost : nemesis::Logs::kKept);
     if (!broken.empty()) found = seed;
   }
   classic_bug = ClassicBug::kNoBug;

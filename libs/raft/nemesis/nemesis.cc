@@ -43,7 +43,8 @@ struct Node {
 
 class Nemesis {
  public:
-  Nemesis(std::uint64_t seed, Totals& totals) : random_(seed), totals_(totals), async_(random_.one_in(2)), early_storage_(random_.one_in(2)) {
+  Nemesis(std::uint64_t seed, Totals& totals, Logs logs)
+      : random_(seed), totals_(totals), async_(random_.one_in(2)), early_storage_(random_.one_in(2)) {
     // Most scenarios need three members and many steps. Some need more members.
     const NodeId voters = random_.one_in(2) ? 3 : random_.one_in(3) ? 5 : 1 + random_.below(kMaxNodes);
     node_count_ = std::min(kMaxNodes, voters + random_.below(3));
@@ -63,6 +64,7 @@ class Nemesis {
     slowest_write_ = async_ ? mood(0, 30, 300) : 0;
     slowest_apply_ = async_ ? mood(0, 30, 300) : 0;
     hangs_ = async_ ? mood(0, 5, 20) : 0;
+    lost_logs_ = logs == Logs::kLost ? mood(2, 5, 20) : 0;
     for (NodeId id = 1; id <= voters; ++id) {
       bootstrap_.push_back({.id = id});
       conf_states_[1].voters.push_back(id);
@@ -74,6 +76,7 @@ class Nemesis {
                   .max_inflight_messages = 1 + random_.below(6),
                   .check_quorum = !random_.one_in(3),
                   .pre_vote = random_.one_in(2)};
+    if (logs == Logs::kLost) config.check_quorum = true;
     if (random_.one_in(4)) config.max_inflight_bytes = config.max_size_per_message;
     config.max_committed_size_per_ready = random_.one_in(2) ? 0 : 1;
     config.step_down_on_removal = random_.one_in(2);
@@ -144,13 +147,16 @@ class Nemesis {
     if (!raw) return fail("restart: " + raw.error().message());
     node.raw = std::make_unique<RawNode>(std::move(*raw));
     // This is a first start, or one after a crash before anything of the first was durable.
-    if (node.config.id <= bootstrap_.size() && node.storage.last_index() == 0) check(node.raw->bootstrap(bootstrap_), "bootstrap");
+    if (node.config.id <= bootstrap_.size() && node.storage.last_index() == 0 && !node.config.floor)
+      check(node.raw->bootstrap(bootstrap_), "bootstrap");
     invariants_.restarted(node.config.id);
     observe(node);
   }
 
   void crash(Node& node) {
     ++totals_.crashes;
+    // A server erases the stored floor some time after raft has dropped it.
+    if (node.config.floor && !node.raw->floor() && random_.one_in(2)) node.config.floor.reset();
     node.raw = nullptr;
     node.apply_work.clear();
     if (random_.one_in(2)) {
@@ -164,6 +170,21 @@ class Nemesis {
     const Index snapshot = node.storage.snapshot()->metadata.index;
     node.app_index = node.app_durable = std::max(node.app_durable, snapshot);
     if (node.app_index > snapshot) create_snapshot(node.storage, node.app_index);
+  }
+
+  /// The node keeps nothing but its floor. Its messages may still be on their way.
+  void lose_log(Node& node) {
+    if (node.raw) crash(node);
+    ++totals_.lost_logs;
+    const Index last = node.storage.last_index();
+    const Term term = node.storage.hard_state().term;
+    Floor floor = random_.one_in(3) ? Floor::above(term) : Floor{term, *node.storage.term(last), last};
+    if (node.config.floor) floor = floor.joined_with(*node.config.floor);
+    node.config.floor = floor;
+    node.disk = {};
+    node.storage = {};
+    node.app_index = node.app_durable = 0;
+    start(node);
   }
 
   void observe(Node& node) {
@@ -416,6 +437,9 @@ class Nemesis {
       Node& victim = random_.one_in(2) ? node : with_most_to_lose(node);
       if (random_.one_in(2)) propose(victim);
       crash_or_restart(victim);
+    } else if (chance(lost_logs_)) {
+      // Many floors at once, or one in a cluster that has not begun, stop all elections.
+      if ((lead && !any_under_a_floor()) || random_.one_in(30)) lose_log(node);
     } else if (chance(30)) {
       if (!node.raw) start(node);
     } else if (chance(conf_changes_)) {
@@ -580,7 +604,7 @@ class Nemesis {
       for (const auto& [id, progress] : lead->raw->raft().tracker().progress) all &= nodes_[id].app_index >= wanted;
       if (all) return;
     }
-    if (!broken_.empty() || nobody_can_lead() || leader_is_ignored()) return;
+    if (!broken_.empty() || nobody_can_lead() || leader_is_ignored() || floors_prevent_an_election()) return;
     std::string picture;
     for (NodeId id = 1; id <= node_count_; ++id) {
       if (!nodes_[id].raw) continue;
@@ -625,6 +649,11 @@ class Nemesis {
     }
     return longest && !longest->raw->raft().tracker().membership.voters.contains(longest->config.id);
   }
+  /// Whether there is no leader, and a node is under a floor. The others may need it for a majority.
+  bool floors_prevent_an_election() { return !leader() && any_under_a_floor(); }
+  bool any_under_a_floor() const {
+    return std::ranges::any_of(nodes_, [](const Node& node) { return (node.raw ? node.raw->floor() : node.config.floor).has_value(); });
+  }
   /// Whether a member has a later term than the leader, or than the one that could lead, and does not tell. Removed nodes that
   /// did not know about their removal have raised it. Only with check_quorum or pre_vote, a node answers messages of earlier
   /// terms, and the leader steps down. etcd's servers always have check_quorum.
@@ -660,6 +689,7 @@ class Nemesis {
   std::uint64_t campaigns_ = 0;
   std::uint64_t partitions_ = 0;
   std::uint64_t crashes_ = 0;
+  std::uint64_t lost_logs_ = 0;
   std::uint64_t conf_changes_ = 0;
   std::uint64_t losses_ = 0;
   /// In steps. Only asynchronous storage can be slow: in the other mode, the whole node would stand still.
@@ -681,6 +711,6 @@ class Nemesis {
 
 }  // namespace
 
-std::string run(std::uint64_t seed, Totals& totals) { return Nemesis(seed, totals).run(); }
+std::string run(std::uint64_t seed, Totals& totals, Logs logs) { return Nemesis(seed, totals, logs).run(); }
 
 }  // namespace etcdpp::raft::nemesis

@@ -15,7 +15,11 @@ struct Totals {
   std::uint64_t snapshots = 0;
   std::uint64_t reads = 0;
   std::uint64_t transfers = 0;
+  std::uint64_t lost_logs = 0;
 };
+
+/// Whether nodes also lose their logs, any number of them and at any time, and return under a floor.
+enum class Logs : std::uint8_t { kKept, kLost };
 
 /// Runs a cluster of up to seven nodes in one thread. The seed decides the order of events. Messages are lost,
 /// duplicated, reordered and held back by partitions. Members are added and removed, also as learners. Logs are
@@ -28,6 +32,6 @@ struct Totals {
 /// After every step, raft's guarantees are checked. At the end, all nodes are up and connected, and a new entry must be
 /// committed everywhere. The result is the first violation as a sentence, or empty. The same seed always gives the same
 /// run.
-std::string run(std::uint64_t seed, Totals& totals);
+std::string run(std::uint64_t seed, Totals& totals, Logs logs = Logs::kKept);
 
 }  // namespace etcdpp::raft::nemesis

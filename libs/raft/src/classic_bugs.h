@@ -25,6 +25,11 @@ enum class ClassicBug {
   kReadConfirmedByEarlierRound,      ///< The answer to an older heartbeat confirms a younger read.
   kVoteRequestBeforeDurable,         ///< A vote request leaves before its term is on disk.
   kApplyBeforeDurable,               ///< A committed entry is applied before this node's own log has it on disk.
+  // The remaining ones show only when a node loses its log.
+  kNoFloor,                          ///< A node that has lost its log votes for any candidate.
+  kRefillInSameTerm,                 ///< It returns in the last term in which it has acted.
+  kCampaignUnderFloor,               ///< It campaigns before it is refilled.
+  kFloorDroppedEarly,                ///< It drops its floor with the first entry that it applies.
   kCount,
 };
 

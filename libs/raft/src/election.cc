@@ -25,7 +25,14 @@ void Raft::tick_election() {
     say_.debug("error occurred during election: {}", stepped.error().message());
 }
 
+void Raft::hold_back(bool held) {
+  held_back_ = held;
+  if (held && (role_ == Role::kCandidate || role_ == Role::kPreCandidate) && !promotable()) become_follower(term_, kNone);
+}
+
 bool Raft::promotable() const {
+  if (floor_ && !has_bug(ClassicBug::kCampaignUnderFloor)) return false;
+  if (held_back_ && !tracker_.is_sole_voter(id_)) return false;
   const Progress* self = tracker_.progress.find(id_);
   return self && !self->is_learner && !log_.has_next_or_in_progress_snapshot();
 }
@@ -109,7 +116,8 @@ void Raft::answer_vote_request(const Message& m) {
                         (vote_ == kNone && lead_ == kNone) ||  // no vote yet, and no leader
                         (m.type == MessageType::kPreVote && m.term > term_) || has_bug(ClassicBug::kVoteTwiceInATerm);
   const EntryId last = log_.last_entry_id();
-  const bool granted = can_vote && (log_.is_up_to_date({m.log_term, m.index}) || has_bug(ClassicBug::kVoteForShorterLog));
+  const EntryId theirs{m.log_term, m.index};
+  const bool granted = can_vote && floor_allows_vote_for(theirs) && (log_.is_up_to_date(theirs) || has_bug(ClassicBug::kVoteForShorterLog));
   // A learner votes as well, because the candidate may already know a configuration in which it is a voter.
   say_.info("{:x} [logterm: {}, index: {}, vote: {:x}] {} {} {} {:x} [logterm: {}, index: {}] at term {}", id_, last.term, last.index,
             vote_, granted ? "cast" : "rejected", to_string(m.type), granted ? "for" : "from", m.from, m.log_term, m.index, term_);

@@ -18,6 +18,8 @@ base::Result<> Config::validate() const {
   if (max_inflight_bytes != 0 && max_inflight_bytes < max_size_per_message) return bad("max inflight bytes must be >= max message size");
   if (read_only == ReadOnlyOption::kLeaseBased && !check_quorum)
     return bad("CheckQuorum must be enabled when ReadOnlyOption is ReadOnlyLeaseBased");
+  if (floor && !check_quorum && !pre_vote) return bad("a floor needs CheckQuorum or PreVote");
+  if (floor && floor->term == kNoLimit) return bad("no term follows that of the floor");
   return {};
 }
 
@@ -75,6 +77,7 @@ base::Result<std::unique_ptr<Raft>> Raft::create(const Config& config) {
       return base::Error(Errc::kBadConfig, fmt::format("applied {} is out of range [{}, {}]", config.applied, log.applied(), log.committed()));
     log.applied_to(config.applied, 0);
   }
+  if (config.floor) raft->stand_under(*config.floor);
   raft->become_follower(raft->term_, kNone);
 
   std::string peers;
@@ -99,7 +102,8 @@ Status Raft::status() const {
                 .last_index = log_.last_index(),
                 .lead_transferee = lead_transferee_,
                 .conf_state = tracker_.membership.conf_state(),
-                .progress = {}};
+                .progress = {},
+                .floor = floor_};
   if (role_ == Role::kLeader)
     for (const auto& [id, progress] : tracker_.progress) status.progress.push_back(progress.status(id));
   return status;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -22,9 +23,9 @@ namespace etcdpp::raft {
 /// The Raft algorithm: the state of one node, and what each message does to it (Raft thesis, chapters 3, 4, 6 and 9).
 ///
 /// Each part is one file: step.cc compares terms and chooses the part that handles a message; the others are
-/// election.cc, follower.cc, leader.cc, replication.cc, read_index.cc, snapshot.cc and membership.cc. Outgoing messages
-/// are collected in two lists, from which RawNode makes a Ready: messages that may leave at once, and messages that
-/// promise something about this node's disk and must wait for it.
+/// election.cc, follower.cc, leader.cc, replication.cc, read_index.cc, snapshot.cc, membership.cc and floor.cc. Outgoing
+/// messages are collected in two lists, from which RawNode makes a Ready: messages that may leave at once, and messages
+/// that promise something about this node's disk and must wait for it.
 class Raft {
  public:
   /// RawNode::create lists the errors.
@@ -61,7 +62,9 @@ class Raft {
   NodeId lead_transferee() const { return lead_transferee_; }
   Index pending_conf_index() const { return pending_conf_index_; }
   Index snapshot_index() const { return snapshot_index_; }
+  const std::optional<Floor>& floor() const { return floor_; }
   bool may_campaign_alone() const;
+  void hold_back(bool held);
   void campaign_with_pre_vote() { hup(Campaign::kPreElection); }
   Status status() const;
 
@@ -155,6 +158,11 @@ class Raft {
   // ---- membership.cc
   ConfState switch_to(ConfChanger::Outcome next);
 
+  // ---- floor.cc
+  void stand_under(const Floor& floor);
+  bool floor_allows_vote_for(EntryId last) const;
+  void drop_floor_if_refilled();
+
   const NodeId id_;
   const Say say_;
   RaftLog log_;
@@ -164,10 +172,12 @@ class Raft {
   // This state must survive a restart, together with the log (Raft thesis, figure 3.1).
   Term term_ = 0;
   NodeId vote_ = kNone;
+  std::optional<Floor> floor_;
 
   NodeId lead_ = kNone;
   Role role_ = Role::kFollower;
   bool is_learner_ = false;
+  bool held_back_ = false;
   NodeId lead_transferee_ = kNone;
   /// No conf change is proposed before the entry at this index is applied. A new leader assumes that its last entry is
   /// a conf change.

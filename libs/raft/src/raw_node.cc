@@ -10,7 +10,10 @@ namespace etcdpp::raft {
 
 base::Result<RawNode> RawNode::create(const Config& config) {
   ETCDPP_ASSIGN(std::unique_ptr<Raft> raft, Raft::create(config));
-  return RawNode(std::move(raft), config.async_storage_writes);
+  RawNode node(std::move(raft), config.async_storage_writes);
+  // The floor may have raised the term, so the first Ready must store it.
+  if (config.floor) node.previous_hard_state_ = {};
+  return node;
 }
 
 RawNode::RawNode(std::unique_ptr<Raft> raft, bool async_storage_writes)
@@ -25,7 +28,7 @@ RawNode::~RawNode() = default;
 
 base::Result<> RawNode::bootstrap(std::span<const Peer> peers) {
   if (peers.empty()) return base::Error(Errc::kBootstrapWithoutPeers);
-  if (raft_->log().storage().last_index() != 0) return base::Error(Errc::kBootstrapNonEmpty);
+  if (raft_->log().storage().last_index() != 0 || raft_->floor()) return base::Error(Errc::kBootstrapNonEmpty);
   // Nothing of this is on disk yet, so the first Ready must contain all of it.
   previous_hard_state_ = {};
   raft_->become_follower(1, kNone);
@@ -47,6 +50,7 @@ void RawNode::tick() { raft_->tick(); }
 
 void RawNode::campaign() { static_cast<void>(raft_->step({.type = MessageType::kHup})); }
 bool RawNode::may_campaign_alone() const { return raft_->may_campaign_alone(); }
+void RawNode::hold_back(bool held) { raft_->hold_back(held); }
 
 base::Result<> RawNode::propose(base::SharedBytes payload) { return propose(std::span<const base::SharedBytes>(&payload, 1)); }
 
@@ -197,6 +201,7 @@ Index RawNode::pending_snapshot() const {
   const auto& snapshot = raft_->log().unstable().snapshot();
   return snapshot ? snapshot->metadata.index : 0;
 }
+const std::optional<Floor>& RawNode::floor() const { return raft_->floor(); }
 
 void RawNode::transfer_leader(NodeId transferee) {
   static_cast<void>(raft_->step({.type = MessageType::kTransferLeader, .from = transferee}));

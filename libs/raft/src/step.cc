@@ -142,6 +142,7 @@ void Raft::applied_to(Index index, std::uint64_t encoded) {
   const Index applied = std::max(index, log_.applied());
   if (applied > log_.committed()) return say_.error("{:x} ignored an acknowledgement of index {} beyond the commit index {}", id_, index, log_.committed());
   log_.applied_to(applied, encoded);
+  drop_floor_if_refilled();
 
   const Membership& membership = tracker_.membership;
   if (!membership.auto_leave || applied < pending_conf_index_ || role_ != Role::kLeader) return;

@@ -63,6 +63,15 @@ Failure Cluster::restart(Node& node) {
   return start(node);
 }
 
+Failure Cluster::lose_log(Node& node, const Floor& floor) {
+  node.raw = nullptr;
+  node.storage = std::make_unique<NodeStorage>();
+  node.applied = {};
+  node.config.storage = node.storage.get();
+  node.config.floor = floor;
+  return restart(node);
+}
+
 std::vector<Message> Cluster::take(NodeId to, std::optional<MessageType> type, bool drop) {
   std::vector<Message> taken;
   std::vector<Message> rest;

@@ -64,6 +64,8 @@ class Cluster {
   Failure add(std::uint64_t count, const Config& config, const Snapshot& snapshot);
   /// The process ends. What its storage has not received is lost, but what it has applied is not.
   Failure restart(Node& node);
+  /// The node loses its log and what it has applied, and starts under this floor.
+  Failure lose_log(Node& node, const Floor& floor);
 
   void send(Message message) { messages_.push_back(std::move(message)); }
   /// Delivers or drops the messages in flight, of one type or of all types. Returns their number.

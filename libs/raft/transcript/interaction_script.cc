@@ -36,7 +36,9 @@ class Interaction {
         {"compact", &Interaction::compact},
         {"deliver-msgs", &Interaction::deliver_msgs},
         {"forget-leader", &Interaction::forget_leader},
+        {"hold-back", &Interaction::hold_back},
         {"log-level", &Interaction::log_level},
+        {"lose-log", &Interaction::lose_log},
         {"process-append-thread", &Interaction::process_append_thread},
         {"process-apply-thread", &Interaction::process_apply_thread},
         {"process-ready", &Interaction::process_ready},
@@ -168,6 +170,18 @@ class Interaction {
   void restart(const Block& block) {
     if (Node* node = first(block)) fail(cluster_.restart(*node));
   }
+  void lose_log(const Block& block) {
+    Floor floor = Floor::above(number_of(value(block, "term")));
+    if (block.find("index")) {
+      floor.log_term = number_of(value(block, "log-term"));
+      floor.index = number_of(value(block, "index"));
+    }
+    if (Node* node = first(block); node && !failed()) fail(cluster_.lose_log(*node, floor));
+  }
+  void hold_back(const Block& block) {
+    const bool held = flag_of(value(block, "held"));
+    if (Node* node = first(block)) node->raw->hold_back(held);
+  }
 
   void campaign(const Block& block) {
     if (Node* node = first(block)) node->raw->campaign();
@@ -261,8 +275,9 @@ class Interaction {
   void raft_state(const Block&) {
     for (const Node& node : cluster_.nodes()) {
       const Status status = node.raw->status();
-      output_.print(fmt::format("{}: {} {} Term:{} Lead:{}\n", status.id, to_string(status.soft_state.role),
-                                status.is_voter() ? "(Voter)" : "(Non-Voter)", status.hard_state.term, status.soft_state.lead));
+      output_.print(fmt::format("{}: {} {} Term:{} Lead:{}{}\n", status.id, to_string(status.soft_state.role),
+                                status.is_voter() ? "(Voter)" : "(Non-Voter)", status.hard_state.term, status.soft_state.lead,
+                                status.floor ? " under a floor" : ""));
     }
   }
   void status(const Block& block) {

@@ -2,9 +2,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include <etcdpp/base/logger.h>
 #include <etcdpp/base/result.h>
+#include <etcdpp/raft/floor.h>
 #include <etcdpp/raft/types.h>
 
 namespace etcdpp::raft {
@@ -77,6 +79,10 @@ struct Config {
   /// A follower does not answer a MsgApp that has no entries and raises its commit index. If the leader needs the answer,
   /// because an earlier one was lost, it asks again after its next heartbeat.
   bool silent_on_commit = false;
+  /// Set if this node has lost its log, and has not been refilled yet. The node begins in a term above that of the floor,
+  /// whatever the storage says. Its storage may be empty, without a configuration: then do not call bootstrap(). A floor
+  /// needs check_quorum or pre_vote, because without them a node does not tell its term to a leader of an older one.
+  std::optional<Floor> floor{};
 
   /// Returns kBadConfig, with the reason as context.
   base::Result<> validate() const;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <utility>
 #include <vector>
@@ -56,7 +57,8 @@ class RawNode {
   ~RawNode();
 
   /// Begins a new cluster. It adds one committed ConfChange (add node) per peer, with term 1, in the given order. All
-  /// members must call it with the same list. Returns kBootstrapNonEmpty if the log has entries.
+  /// members must call it with the same list. Returns kBootstrapNonEmpty if the log has entries, or had some
+  /// before it was lost (Config::floor).
   base::Result<> bootstrap(std::span<const Peer> peers);
 
   /// Tells the node that one tick of time has passed. In etcd, a tick is the heartbeat interval.
@@ -71,6 +73,10 @@ class RawNode {
   /// Whether this node is the only voter, does not lead, and has applied everything that is committed. Then campaign()
   /// makes it leader without waiting for another node.
   bool may_campaign_alone() const;
+  /// While `held` is true, this node begins no election, not even on MsgTimeoutNow, unless it is the only voter. It votes
+  /// and acknowledges as usual. A candidate gives up; a leader goes on until the caller transfers the leadership. This is
+  /// for a node whose log is sound, but whose application should not lead. A restart forgets it.
+  void hold_back(bool held);
 
   /// Proposes one entry. A leader appends it to its log, and a follower forwards it. kProposalDropped means that no
   /// node received it.
@@ -119,6 +125,9 @@ class RawNode {
   std::pair<Term, Index> last_entry() const;
   /// The index of a snapshot that was accepted, and is not on disk yet; 0 if there is none.
   Index pending_snapshot() const;
+  /// Config::floor, until the node has been refilled. When it is empty, the caller may erase the stored floor. That need
+  /// not happen at once: a node that starts with an outdated floor drops it again.
+  const std::optional<Floor>& floor() const;
 
   /// Asks the leader to hand its leadership over to `transferee`. The leader refuses proposals until then, for at most
   /// an election timeout.

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include <etcdpp/raft/floor.h>
 #include <etcdpp/raft/ready.h>
 #include <etcdpp/raft/types.h>
 
@@ -43,6 +45,7 @@ struct Status {
   ConfState conf_state{};
   /// One element per member, including the leader, sorted by id. It is empty unless this node is the leader.
   std::vector<ProgressStatus> progress{};
+  std::optional<Floor> floor{};
 
   bool is_voter() const;
 };
