@@ -60,6 +60,9 @@ add_test(NAME raft_nemesis COMMAND raft_nemesis --seeds 1 1000)
 add_test(NAME raft_nemesis_lost_logs COMMAND raft_nemesis --lose-logs --seeds 1 500)
 set_tests_properties(raft_nemesis raft_nemesis_lost_logs PROPERTIES TIMEOUT 300)
 
+add_test(NAME raft_floor_model COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/model/check")
+set_tests_properties(raft_floor_model PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600)
+
 # The same sources, with known bugs compiled in, to show that the nemesis and the simulator find them.
 get_target_property(raft_sources etcdpp_raft SOURCES)
 add_library(etcdpp_raft_with_bugs OBJECT EXCLUDE_FROM_ALL ${raft_sources})

@@ -17,6 +17,7 @@ etcdpp_add_long_test(store_crashes 5 [[$BIN/etcdpp_store_crashes --scripts 20 --
 etcdpp_add_long_test(store_damage 10 [[$BIN/etcdpp_store_damage --seed 2 --others 100]])
 etcdpp_add_long_test(raft 3 [[$BIN/raft_nemesis --seeds 1 100000]])
 etcdpp_add_long_test(raft_lost_logs 3 [[$BIN/raft_nemesis --lose-logs --seeds 1 100000]])
+etcdpp_add_long_test(raft_floor_model 3 [[libs/raft/model/check 4 2 2 && libs/raft/model/check 3 3 3]])
 etcdpp_add_long_test(sim_users 4 [[$BIN/etcdpp_sim --users --seeds 1000 && $BIN/etcdpp_sim --users --cluster --seeds 500]])
 etcdpp_add_long_test(authcompat 3 [[AUTHCOMPAT_N=40 AUTHCOMPAT_SEED=$RANDOM ETCDPPD=$BIN/etcdppd tests/interop/run authcompat]])
 
