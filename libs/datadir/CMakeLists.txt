@@ -2,6 +2,7 @@ etcdpp_add_library(datadir
   SOURCES
     src/bootstrap.cc src/database_position.cc src/lone_survivor.cc src/offline_takeover.cc src/snapshot_recovery.cc
     src/misplaced_data.cc src/old_etcd.cc src/takeover.cc src/v2_store.cc
+    src/root_request.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::wal etcdpp::bolt etcdpp::backend etcdpp::mvcc etcdpp::exchange
     etcdpp::state etcdpp::messages
   PRIVATE_DEPS fmt::fmt)

@@ -31,12 +31,13 @@ target_sources(etcdpp_ctl PRIVATE
   commands/locks/patient_client.cc
   commands/users/auth_commands.cc commands/users/role_commands.cc commands/users/user_commands.cc
   system/child_process.cc system/password_prompt.cc system/stop_signals.cc
-  system/descendants.cc system/guarded_child.cc commands/locks/kill_on_loss.cc)
+  system/descendants.cc system/guarded_child.cc commands/locks/kill_on_loss.cc
+  commands/users/reset_root_command.cc)
 target_sources(etcdpp_ctl PRIVATE commands/cluster/ui_cluster.cc commands/cluster/ui_command.cc session/sampler.cc)
 target_include_directories(etcdpp_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(etcdpp_ctl
   PUBLIC etcdpp::client etcdpp::mvcc etcdpp::recovery etcdpp::datadir etcdpp::kubernetes
-  PRIVATE etcdpp::console etcdpp::inspect etcdpp::net etcdpp_options nlohmann_json::nlohmann_json)
+  PRIVATE etcdpp::console etcdpp::credentials etcdpp::inspect etcdpp::net etcdpp_options nlohmann_json::nlohmann_json)
 set_source_files_properties(utility_commands.cc PROPERTIES COMPILE_DEFINITIONS "ETCDPP_VERSION=\"${PROJECT_VERSION}\"")
 
 # Most of the time for a file goes into the headers of the messages, so the files of a folder are compiled as one.

@@ -48,6 +48,7 @@
 
 #include "archive/archiver.h"
 #include "memory_lock.h"
+#include "root_reset/root_reset.h"
 #include "threads.h"
 
 namespace etcdpp::server {
@@ -164,6 +165,7 @@ class Server::Running {
   std::unique_ptr<MetricsPage> metrics_page_;
   std::unique_ptr<Archiver> archiver_;  // null without --wal-archive
   std::unique_ptr<Threads> threads_;
+  std::optional<RootReset> root_reset_;
   std::mutex listeners_mutex_;  // guards listeners_ after the start
   std::vector<std::unique_ptr<net::Listener>> listeners_;
   std::vector<std::unique_ptr<net::Listener>> monitoring_listeners_;
@@ -223,6 +225,7 @@ base::Result<> Server::Running::start(Options options) {
   if (options.on_waiting) options.on_waiting("a majority of the cluster");
   threads_->start();
   maintenance_->defragment_at_start();
+  root_reset_.emplace(member_->basics(), member_->cluster(), member_->storage(), io_[0], audit_log_.get(), keyring_->bcrypt_cost());
   for (const auto& listener : monitoring_listeners_) {
     listener->start();
     logger_.info("serving metrics", {{"address", listener->address()}});
@@ -393,6 +396,7 @@ void Server::Running::stop() {
   for (const auto& listener : listeners) listener->stop(kDrainTime);
   listeners.clear();
   gateway_.stop();
+  root_reset_.reset();
   if (keyring_) keyring_->stop();
   if (maintenance_) maintenance_->stop();
   // The network waits for a database that is arriving, and its conversion may take minutes.

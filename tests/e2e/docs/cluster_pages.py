@@ -338,7 +338,9 @@ def turning_tls_on(settings):
         refused("a client without a user", "etcdppctl get kept", "user name is empty")
         refused("a foreign key", 'etcdppctl --user "shop:$(cat shop.password)" get kept', "permission denied")
         network.run(None, "mv root.password lost.password")
-        check_equal("commands to replace a lost password", network.play(page["A lost root password"]), 9)
+        check_equal("commands to replace a lost password", network.play(page["A lost root password"]), 2)
+        network.run(network.machines["m1"], "scp root.password desk:")
+        network.run(None, 'etcdppctl --user "root:$(cat root.password)" user list')
         refused("the lost password", 'etcdppctl --user "root:$(cat lost.password)" get kept', "authentication failed")
 
 

@@ -73,6 +73,7 @@ Command auth_commands() {
                         .run = run_auth_enable,
                         .children = {},
                         .group_flags = {}},
+                       reset_root_command(),
                        {.name = "status",
                         .group = nullptr,
                         .summary = "Shows whether authentication is on",

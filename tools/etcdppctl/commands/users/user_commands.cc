@@ -11,24 +11,6 @@
 namespace etcdpp::ctl {
 namespace {
 
-constexpr FlagSpec kInteractiveFlag{"interactive", 0, FlagKind::kBool, "true",
-                                    "ask for the password twice; if false, it is the first word on standard input"};
-
-Outcome<std::string> read_new_password(Session& session, const std::string& user) {
-  std::string password;
-  if (!session.flags.boolean("interactive")) {
-    std::string line;
-    std::getline(session.io.in, line);
-    std::istringstream(line) >> password;
-    return password;
-  }
-  password = ask_password("Password of " + user + ": ", session.io.in, session.io.out);
-  if (password.empty()) return fail(kBadArgs, "empty password");
-  if (password != ask_password("Type password of " + user + " again for confirmation: ", session.io.in, session.io.out))
-    return fail(kBadArgs, "given passwords are different");
-  return password;
-}
-
 Outcome<> run_user_add(Session& session) {
   if (session.arguments().size() != 1) return fail(kBadArgs, "user add command requires user name as its argument");
   const std::string& argument = session.arguments()[0];
@@ -112,6 +94,21 @@ Outcome<> run_revoke_role(Session& session) {
 }
 
 }  // namespace
+
+Outcome<std::string> read_new_password(Session& session, const std::string& user) {
+  std::string password;
+  if (!session.flags.boolean("interactive")) {
+    std::string line;
+    std::getline(session.io.in, line);
+    std::istringstream(line) >> password;
+    return password;
+  }
+  password = ask_password("Password of " + user + ": ", session.io.in, session.io.out);
+  if (password.empty()) return fail(kBadArgs, "empty password");
+  if (password != ask_password("Type password of " + user + " again for confirmation: ", session.io.in, session.io.out))
+    return fail(kBadArgs, "given passwords are different");
+  return password;
+}
 
 Command user_commands() {
   return {.name = "user",

@@ -1,0 +1,119 @@
+#include "root_reset.h"
+
+#include <pthread.h>
+
+#include <chrono>
+#include <condition_variable>
+#include <future>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include <fmt/format.h>
+
+#include <etcdpp/api/call/status_map.h>
+#include <etcdpp/audit/record.h>
+#include <etcdpp/base/bytes.h>
+#include <etcdpp/state/errc.h>
+#include <etcdpp/state/view_auth.h>
+
+namespace etcdpp::server {
+
+namespace {
+
+constexpr auto kBetweenLooksForRequests = std::chrono::seconds(1);
+constexpr auto kBetweenLooksForStop = std::chrono::milliseconds(20);
+
+/// Gives `ask` a callback for a Result, lets the loops work, and waits until they have called it.
+template <typename Ask>
+base::Result<> await_cluster(const Cluster& cluster, const std::stop_token& stop, const Ask& ask) {
+  const auto outcome = std::make_shared<std::promise<base::Result<>>>();
+  std::future<base::Result<>> known = outcome->get_future();
+  ask([outcome](const auto& result) { outcome->set_value(result ? base::Result<>() : result.error()); });
+  cluster.wake_core();
+  while (known.wait_for(kBetweenLooksForStop) != std::future_status::ready)
+    if (stop.stop_requested()) return base::Error(Errc::kStopped);
+  return known.get();
+}
+
+}  // namespace
+
+RootReset::RootReset(const Basics& basics, const Cluster& cluster, const Storage& storage, base::Executor& home,
+                     audit::Log* audit_log, unsigned bcrypt_cost)
+    : basics_(basics),
+      cluster_(cluster),
+      storage_(storage),
+      home_(home),
+      audit_log_(audit_log),
+      bcrypt_cost_(bcrypt_cost),
+      thread_([this](const std::stop_token& stop) { run(stop); }) {}
+
+void RootReset::run(const std::stop_token& stop) {
+  ::pthread_setname_np(::pthread_self(), "reset-root");
+  const auto requests = RootRequests::open(basics_.config.effective_data_dir());
+  if (!requests)
+    return basics_.logger.warn("`etcdppctl auth reset-root` cannot reach this member",
+                               {{"error", requests.error().message()}});
+  std::mutex mutex;  // guards no data
+  std::condition_variable_any stopped;
+  std::unique_lock lock(mutex);
+  while (!stopped.wait_for(lock, stop, kBetweenLooksForRequests, [&] { return stop.stop_requested(); })) {
+    const auto request = requests->take();
+    if (!request) {
+      basics_.logger.warn(
+          "ignored and removed a request for a new password of root",
+          {{"path", root_request_path(basics_.config.effective_data_dir())}, {"reason", request.error().context}});
+    } else if (*request) {
+      (*request)->answer(serve((*request)->hash, stop));
+    }
+  }
+}
+
+RootAnswer RootReset::serve(std::string_view hash, const std::stop_token& stop) {
+  using enum RootAnswer::Kind;
+  if (!hash.starts_with(fmt::format("$2a${:02}$", bcrypt_cost_))) return {kOtherCost, std::to_string(bcrypt_cost_)};
+  if (cluster_.state().diverged) return {kRefused, "its data differ from those of the others; use another member"};
+  if (const auto old = cluster_.peer_without_users())
+    return {kRefused, "member " + base::hex(*old) + " runs a release without users and roles; upgrade it first"};
+
+  // The plan must be made for the users of now, and this member may lag.
+  const base::Result<> current = await_cluster(cluster_, stop, [&](auto done) {
+    cluster_.read_indexer().request(std::move(done), home_, basics_.clock.now() + basics_.config.request_timeout());
+  });
+  if (!current) return {kNotNow, status_of(current.error()).message};
+  const std::uint64_t revision = cluster_.state().auth_revision;
+  const auto plan = plan_root_reset(auth_of(*storage_.views().current()), hash);
+  if (!plan) return {kRefused, "no user has the role root, so all members would refuse the change; restore a snapshot"};
+
+  const auth::Identity sender{plan->sender, plan->sender.empty() ? 0 : revision};
+  for (const RootPlan::Step& step : plan->steps) {
+    const base::Result<> applied = await_cluster(cluster_, stop, [&](auto done) {
+      cluster_.proposer().propose(sender, step.field, step.request, std::move(done), home_);
+    });
+    note(*plan, step, applied);
+    if (applied) continue;
+    const net::Status status = status_of(applied.error());
+    // Somebody else may have changed the users since the plan was made.
+    const bool may_pass = status.code == net::StatusCode::kUnavailable || revision != cluster_.state().auth_revision;
+    return {may_pass ? kNotNow : kRefused, status.message};
+  }
+  return {kDone, plan->user};
+}
+
+void RootReset::note(const RootPlan& plan, const RootPlan::Step& step, const base::Result<>& outcome) const {
+  const net::Status status = outcome ? net::Status() : status_of(outcome.error());
+  audit::Record record;
+  record.wall_milliseconds = basics_.clock.wall_milliseconds();
+  record.user = plan.sender;
+  record.address = "file:" + root_request_path(basics_.config.effective_data_dir());
+  record.method = step.method;
+  record.subject = audit::SubjectReader(step.method).read(step.request);
+  record.revision = outcome ? storage_.views().current()->revision : 0;
+  record.result = net::status_code_name(status.code);
+  record.error = status.message;
+  if (audit_log_ != nullptr) audit_log_->add(record.line());
+  basics_.logger.warn("somebody with access to the data directory has run `etcdppctl auth reset-root`",
+                      {{"method", record.method}, {"user-name", plan.user}, {"result", record.result}});
+}
+
+}  // namespace etcdpp::server
