@@ -85,6 +85,8 @@ etcdpp_add_library(net
     src/http2/header_check.cc
     src/loop/guard.cc
     src/dial/host_addresses.cc
+    src/dial/connect_fault.cc
+    src/tls/own_certificate.cc
   DEPS etcdpp::base
   PRIVATE_DEPS etcdpp::keys PkgConfig::nghttp2 OpenSSL::SSL OpenSSL::Crypto ZLIB::ZLIB resolv)
 if(ETCDPP_HAVE_NGHTTP2_RESET_RATE)

@@ -8,6 +8,7 @@
 #include <string>
 
 #include <etcdpp/base/clock.h>
+#include <etcdpp/net/connect_fault.h>
 
 namespace etcdpp::net {
 
@@ -39,6 +40,8 @@ class ByteStream {
   virtual void shutdown_write() = 0;
   /// Why TLS has ended the stream, or empty.
   virtual std::string failure() const { return {}; }
+  /// The same as a value, for a stream that this side has dialled.
+  virtual ConnectFault fault() const { return ConnectFault::kClosed; }
 };
 
 /// Makes a TCP socket send small messages at once, and notice after 30 s of silence that the peer has gone. If the peer does not

@@ -22,6 +22,12 @@ std::string connect_error(int error) {
   return "connect: " + text;
 }
 
+ConnectFault fault_of_errno(int error) {
+  if (error == ECONNREFUSED) return ConnectFault::kRefused;
+  if (error == ETIMEDOUT) return ConnectFault::kTimeout;
+  return error == EHOSTUNREACH || error == ENETUNREACH ? ConnectFault::kNoRoute : ConnectFault::kOther;
+}
+
 /// Whether a socket is connected to itself. This happens if nobody listens at a local port, and the kernel chooses the same port
 /// for the client.
 bool is_own_peer(int fd) {
@@ -88,18 +94,19 @@ void Dial::connect_next() {
     if (address.storage.ss_family != AF_UNIX) reinterpret_cast<sockaddr_in&>(address.storage).sin_port = htons(port_);
     const int fd = ::socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) {
-      why_ = connect_error(errno);
+      note_error(errno);
       continue;
     }
     stream_ = plain_stream(fd);
     if (source_.storage.ss_family == address.storage.ss_family && !bind_source(fd, source_)) {
       why_ = "bind to the source address: " + std::generic_category().message(errno);
+      fault_ = ConnectFault::kOther;
       stream_.reset();
       continue;
     }
     if (::connect(fd, reinterpret_cast<const sockaddr*>(&address.storage), address.size) != 0 && errno != EINPROGRESS) {
       // A server that ends removes its unix socket.
-      why_ = connect_error(errno == ENOENT ? ECONNREFUSED : errno);
+      note_error(errno == ENOENT ? ECONNREFUSED : errno);
       stream_.reset();
       continue;
     }
@@ -108,6 +115,11 @@ void Dial::connect_next() {
     return;
   }
   io_.arm(*this, io_.now());
+}
+
+void Dial::note_error(int error) {
+  why_ = connect_error(error);
+  fault_ = fault_of_errno(error);
 }
 
 void Dial::drop_socket() {
@@ -126,7 +138,7 @@ void Dial::on_ready(std::uint32_t) {
     io_.remove_fd(stream_->fd());
     return finish(std::move(stream_));
   }
-  why_ = connect_error(error);
+  note_error(error);
   drop_socket();
   connect_next();
 }
@@ -134,6 +146,7 @@ void Dial::on_ready(std::uint32_t) {
 void Dial::on_timer() {
   if (stream_) {
     why_ = "connect: timeout";
+    fault_ = ConnectFault::kTimeout;
     drop_socket();
     if (!addresses_.empty()) return connect_next();
   }

@@ -27,6 +27,8 @@ class Dial final : public FdHandler, private Timer, private HostLookups::Waiter 
   static Dial& start(IoThread& io, const std::string& path, base::Duration timeout, Done done);
   /// Ends it without a call of `done`.
   void give_up();
+  /// Why there is no connection. It may be asked during the call of `done`.
+  ConnectFault fault() const { return fault_; }
 
  private:
   Dial(IoThread& io, std::string host, std::uint16_t port, base::Duration timeout, Done done);
@@ -38,6 +40,7 @@ class Dial final : public FdHandler, private Timer, private HostLookups::Waiter 
   void look_up();
   /// Begins the connection to the next address. If there is none, the timer ends the dial.
   void connect_next();
+  void note_error(int error);
   void drop_socket();
   void finish(std::unique_ptr<ByteStream> stream);
 
@@ -51,6 +54,7 @@ class Dial final : public FdHandler, private Timer, private HostLookups::Waiter 
   SocketAddress source_;                  // of no family if the system chooses
   std::unique_ptr<ByteStream> stream_;    // while it is being connected
   std::string why_;                       // the last error
+  ConnectFault fault_ = ConnectFault::kNameNotFound;
 };
 
 }  // namespace etcdpp::net

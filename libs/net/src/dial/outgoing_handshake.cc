@@ -29,6 +29,7 @@ void OutgoingHandshake::on_step(TlsStream::Progress progress) {
     case TlsStream::Progress::kWantsWrite:
       return wait_for(EPOLLOUT);
     case TlsStream::Progress::kFailed:
+      fault_ = stream().fault();
       return finish(nullptr, stream().failure());
     case TlsStream::Progress::kDone:
       return finish(take_stream(), {});

@@ -22,6 +22,8 @@ class OutgoingHandshake final : public Handshake, private Timer {
                                   Protocol protocol = Protocol::kNone);
   /// Ends it without a call of `done`.
   void give_up();
+  /// Why the handshake has failed. It may be asked during the call of `done`.
+  ConnectFault fault() const { return fault_; }
 
  private:
   OutgoingHandshake(IoThread& io, std::shared_ptr<Tls> tls, std::unique_ptr<TlsStream> stream, Dial::Done done);
@@ -32,6 +34,7 @@ class OutgoingHandshake final : public Handshake, private Timer {
   void finish(std::unique_ptr<ByteStream> stream, const std::string& why);
 
   Dial::Done done_;
+  ConnectFault fault_ = ConnectFault::kSilent;
 };
 
 }  // namespace etcdpp::net

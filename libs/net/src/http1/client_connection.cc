@@ -164,7 +164,7 @@ void ClientConnection::take(std::string_view bytes) {
     const auto outcome = parser_->parse(bytes, used);
     bytes.remove_prefix(used);
     if (outcome == Http1ResponseParser::Outcome::kMore) break;
-    if (outcome == Http1ResponseParser::Outcome::kMalformed) return fail("response: " + std::string(parser_->why()));
+    if (outcome == Http1ResponseParser::Outcome::kMalformed) return fail(ConnectFault::kNotHttp, "response: " + std::string(parser_->why()));
     // After a refusal, the next request looks up the name again: it may stand for another machine by now.
     if (outcome == Http1ResponseParser::Outcome::kEnd) return end_response(bytes.empty() && parser_->keep_alive() && parser_->status() < 400);
     if (outcome == Http1ResponseParser::Outcome::kHead) {
@@ -185,10 +185,10 @@ void ClientConnection::take(std::string_view bytes) {
 
 void ClientConnection::on_eof() {
   if (handler_ == nullptr) return close();
-  if (const std::string why = stream_->failure(); !why.empty()) return fail(std::string(HttpClient::kTlsFailed) + why);
+  if (const std::string why = stream_->failure(); !why.empty()) return fail(stream_->fault(), std::string(HttpClient::kTlsFailed) + why);
   if (response_begun_ && parser_->finish() == Http1ResponseParser::Outcome::kEnd) return end_response(false);
   met_close_ = !response_begun_ && requests_ > 1;
-  fail(response_begun_ ? "response: " + std::string(parser_->why()) : "the server closed the connection without an answer");
+  fail(ConnectFault::kClosed, response_begun_ ? "response: " + std::string(parser_->why()) : "the server closed the connection without an answer");
 }
 
 void ClientConnection::end_response(bool reusable) {
@@ -202,7 +202,8 @@ void ClientConnection::end_response(bool reusable) {
   handler->on_end();
 }
 
-void ClientConnection::fail(const std::string& why) {
+void ClientConnection::fail(ConnectFault fault, const std::string& why) {
+  fault_ = fault;
   HttpClientHandler* const handler = std::exchange(handler_, nullptr);
   close();
   handler->on_failed(why);
@@ -284,8 +285,8 @@ void ClientConnection::watch_time() {
 void ClientConnection::on_timer() {
   if (handler_ == nullptr) return close();
   const base::Instant now = io_.now();
-  if (const auto due = write_due(); due && *due <= now) return fail("write: the server accepted nothing" + for_time(timeouts_.write));
-  if (const auto due = read_due(); due && *due <= now) return fail("read: the server sent nothing" + for_time(timeouts_.read));
+  if (const auto due = write_due(); due && *due <= now) return fail(ConnectFault::kSilent, "write: the server accepted nothing" + for_time(timeouts_.write));
+  if (const auto due = read_due(); due && *due <= now) return fail(ConnectFault::kSilent, "read: the server sent nothing" + for_time(timeouts_.read));
   watch_time();
 }
 

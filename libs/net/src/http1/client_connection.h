@@ -81,6 +81,8 @@ class ClientConnection final : public FdHandler, private Timer {
   void pause_reading(bool paused);
   /// Whether the server has closed this connection instead of answering, after it had carried another request.
   bool met_close() const { return met_close_; }
+  /// The cause, during the call of on_failed().
+  ConnectFault fault() const { return fault_; }
   /// The handler is not called any more.
   void close();
 
@@ -98,7 +100,7 @@ class ClientConnection final : public FdHandler, private Timer {
   void take(std::string_view bytes);
   void on_eof();
   void end_response(bool reusable);
-  void fail(const std::string& why);
+  void fail(ConnectFault fault, const std::string& why);
   /// Returns whether anything has left.
   bool write_some();
 
@@ -123,6 +125,7 @@ class ClientConnection final : public FdHandler, private Timer {
   base::Instant read_since_{};            // the last bytes, or the end of the request
   base::Instant write_since_{};           // the last progress while there is something to send
   std::uint32_t interest_ = 0;
+  ConnectFault fault_ = ConnectFault::kOther;
   std::size_t requests_ = 0;
   bool complete_ = true;                  // nothing will be added to the request
   bool response_begun_ = false;

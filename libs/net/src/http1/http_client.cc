@@ -83,6 +83,7 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
     paused_ = paused;
     if (connection_ != nullptr) connection_->pause_reading(paused);
   }
+  ConnectFault fault() const override { return fault_; }
 
  private:
   /// One address may serve both schemes.
@@ -103,8 +104,8 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
 
   void dial() {
     const auto done = [this](std::unique_ptr<ByteStream> stream, const std::string& why) {
-      dial_ = nullptr;
-      if (!stream) return fail(why);
+      const ConnectFault fault = std::exchange(dial_, nullptr)->fault();
+      if (!stream) return fail(fault, why);
       if (server_.secure) return shake_hands(std::move(stream));
       use(*new ClientConnection(state_.io, state_.pool, pool_address(), std::move(stream), kIdleTime));
     };
@@ -114,8 +115,8 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
 
   void shake_hands(std::unique_ptr<ByteStream> socket) {
     const auto done = [this](std::unique_ptr<ByteStream> stream, const std::string& why) {
-      handshake_ = nullptr;
-      if (!stream) return fail(std::string(kTlsFailed) + why);
+      const ConnectFault fault = std::exchange(handshake_, nullptr)->fault();
+      if (!stream) return fail(fault, std::string(kTlsFailed) + why);
       use(*new ClientConnection(state_.io, state_.pool, pool_address(), std::move(stream), kIdleTimeWithTls));
     };
     const base::Duration timeout = timeouts_.read > base::Duration::zero() ? std::min(timeouts_.read, kLongestHandshake) : kLongestHandshake;
@@ -145,13 +146,14 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
   }
 
   /// The last function of this object that runs.
-  void fail(const std::string& why) {
+  void fail(ConnectFault fault, const std::string& why) {
+    fault_ = fault;
     ended_ = true;
     if (why.starts_with(kTlsFailed)) state_.tls->state().report_failed_dial(server_.address, why.substr(kTlsFailed.size()), state_.io.now());
     handler_.on_failed(why);
   }
 
-  void on_timer() override { fail(std::string(failure_)); }
+  void on_timer() override { fail(ConnectFault::kOther, std::string(failure_)); }
   void on_head(unsigned status, const HttpHeaders& headers) override {
     body_.clear();
     handler_.on_head(status, headers);
@@ -165,9 +167,9 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
   }
   void on_failed(const std::string& why) override {
     const bool repeat = connection_->met_close() && !std::exchange(repeated_, true);
-    connection_ = nullptr;
+    const ConnectFault fault = std::exchange(connection_, nullptr)->fault();
     if (repeat) return dial();
-    fail(why);
+    fail(fault, why);
   }
 
   State& state_;
@@ -180,6 +182,7 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
   std::vector<SharedPiece> body_;
   SendQueue waiting_;               // what is streamed before there is a connection
   std::string failure_;             // what is wrong with the arguments
+  ConnectFault fault_ = ConnectFault::kOther;
   Dial* dial_ = nullptr;
   OutgoingHandshake* handshake_ = nullptr;
   ClientConnection* connection_ = nullptr;

@@ -93,7 +93,7 @@ void Connection::report_slowing() {
 void Connection::update_interest() {
   if (phase_ == Phase::kClosed) return;
   std::uint32_t wanted = 0;
-  if (!read_ended_) {
+  if (!read_ended_ && !held_) {
     if (phase_ == Phase::kLingering) {
       wanted |= EPOLLIN;
     } else if (!thread_.io().reading_paused() && (!session_ || session_->wants_read())) {
@@ -101,6 +101,7 @@ void Connection::update_interest() {
     }
   }
   if (wanted != 0 && stream_->has_unread() && !std::exchange(reads_soon_, true)) thread_.read_soon(*this);
+  if (held_) wanted = EPOLLRDHUP;
   unsent_records_.set(stream_->unsent());
   if (phase_ == Phase::kOpen && unsent() > 0) wanted |= EPOLLOUT;
   if (wanted == interest_) return;
@@ -117,7 +118,7 @@ void Connection::on_ready(std::uint32_t events) {
   }
   if (events & EPOLLIN) {
     read_some();
-  } else if (events & (EPOLLERR | EPOLLHUP)) {
+  } else if ((events & (EPOLLERR | EPOLLHUP)) || (held_ && (events & EPOLLRDHUP))) {
     close(CancelReason::kDisconnected);
   }
   update_interest();
@@ -129,7 +130,7 @@ void Connection::read_unread() {
 }
 
 void Connection::read_some() {
-  for (int i = 0; i < kReadsPerTurn; ++i) {
+  for (int i = 0; i < kReadsPerTurn && !held_; ++i) {
     const std::size_t wanted = std::min(ThreadState::kReadBuffer, session_ ? session_->read_at_most() : kFirstRead);
     const IoResult got = stream_->read(thread_.read_buffer(), wanted);
     if (got.state == IoState::kWouldBlock) return;
@@ -154,6 +155,7 @@ void Connection::read_some() {
 
 void Connection::take(std::string_view bytes) {
   if (!session_) {
+    if (core_->holding.load()) return take_early(bytes);
     if (!first_bytes_.empty()) {
       first_bytes_.append(bytes);
       if (!choose_session(first_bytes_)) return;
@@ -170,6 +172,27 @@ void Connection::take(std::string_view bytes) {
   }
   session_->on_read(bytes);
   mark_dirty();
+}
+
+void Connection::take_early(std::string_view bytes) {
+  first_bytes_.append(bytes);
+  if (!first_bytes_.starts_with(core_->early_request)) {
+    held_ = !core_->early_request.starts_with(first_bytes_);
+    if (held_) cancel();
+    return;
+  }
+  choose_session(first_bytes_);
+  if (!session_) return;
+  session_->on_read(std::exchange(first_bytes_, {}));
+  session_->drain();
+  mark_dirty();
+}
+
+void Connection::release() {
+  if (phase_ != Phase::kOpen || !std::exchange(held_, false)) return;
+  check_at(now() + core_->limits.preface_timeout);
+  take(std::exchange(first_bytes_, {}));
+  update_interest();
 }
 
 bool Connection::choose_session(std::string_view bytes) {

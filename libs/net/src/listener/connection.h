@@ -30,6 +30,8 @@ class Connection final : public FdHandler, public SessionHost, private Timer {
   void flush();
   /// Updates the events for epoll. Call this after any change that affects them.
   void update_interest();
+  /// Serves a connection that has waited for Listener::start().
+  void release();
   void drain();
   /// Tells the peer if possible, and closes the connection.
   void shut_down();
@@ -58,6 +60,8 @@ class Connection final : public FdHandler, public SessionHost, private Timer {
 
   void read_some();
   void take(std::string_view bytes);
+  /// Takes the first bytes while the listener serves only its early request. Any other connection is held.
+  void take_early(std::string_view bytes);
   /// Finds out the protocol from the first bytes. Returns false if there are not enough.
   bool choose_session(std::string_view bytes);
   /// Returns false if the socket accepts no more for now (the rest is kept), or if it is broken (then it is closed).
@@ -92,6 +96,7 @@ class Connection final : public FdHandler, public SessionHost, private Timer {
   std::size_t linger_bytes_ = 0;
   std::uint32_t interest_ = 0;
   Phase phase_ = Phase::kOpen;
+  bool held_ = false;
   bool dirty_ = false;
   bool read_ended_ = false;
   bool reads_soon_ = false;

@@ -212,6 +212,11 @@ struct Listener::Core {
   bool started = false;
   bool drained = false;
 
+  void accept() {
+    started = true;
+    shared->resume_accept();
+  }
+
   /// Calls `act` for every connection of this listener, in their threads, and returns when that is done. Handshakes
   /// have nothing to finish, so they are closed.
   void for_each_connection(void (Connection::*act)()) {
@@ -284,10 +289,22 @@ std::uint16_t Listener::port() const { return core_->shared->port; }
 const ListenerSecurity& Listener::security() const { return core_->shared->security; }
 
 void Listener::start() {
-  core_->started = true;
-  core_->acceptor->io().post([core = core_] {
-    if (core->acceptor) core->acceptor->start();
-  });
+  if (!core_->shared->holding.exchange(false)) return core_->accept();
+  for (unsigned i = 0; i < core_->shared->threads.size(); ++i) {
+    IoThread& io = core_->shared->threads[i];
+    io.post([shared = core_->shared, &io] {
+      const std::vector<Connection*> all = io.local<ThreadState>().connections();
+      for (Connection* connection : all) {
+        if (connection->core() == shared.get()) connection->release();
+      }
+    });
+  }
+}
+
+void Listener::start_for(std::string_view target) {
+  core_->shared->early_request = "GET " + std::string(target) + " ";
+  core_->shared->holding = true;
+  core_->accept();
 }
 
 void Listener::drain() {

@@ -35,6 +35,7 @@ struct ListenerCore {
   std::size_t max_connections = 0;
   std::size_t max_of_process = 0;  // 0 means no limit
   ListenerSecurity security;
+  std::string early_request;  // how a request begins that is served while `holding`; set before the start
   /// One for each I/O thread, which alone uses it. Empty without TLS.
   std::vector<std::unique_ptr<IncomingHandshakes>> handshakes;
 
@@ -45,6 +46,7 @@ struct ListenerCore {
   std::atomic<std::uint64_t> open_connections = 0;
   std::atomic<std::uint64_t> received_bytes = 0;
   std::atomic<std::uint64_t> sent_bytes = 0;
+  std::atomic<bool> holding = false;  // between Listener::start_for() and start()
   std::atomic<bool> draining = false;
   std::atomic<bool> accept_waits = false;  // the listener accepts nothing until a connection ends
   std::function<void()> resume_accept;     // set before the start; can be called from any thread

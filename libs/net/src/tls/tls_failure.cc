@@ -94,4 +94,31 @@ std::string explain_openssl_error(const Credentials& credentials, CertificateRol
   }
 }
 
+ConnectFault fault_of_verdict(CertificateFault fault) {
+  switch (fault) {
+    case CertificateFault::kExpired:
+      return ConnectFault::kCertificateExpired;
+    case CertificateFault::kUnknownAuthority:
+      return ConnectFault::kCertificateUnknownAuthority;
+    case CertificateFault::kWrongHost:
+      return ConnectFault::kCertificateWrongName;
+    case CertificateFault::kWrongUsage:
+      return ConnectFault::kCertificateWrongUsage;
+    default:
+      return ConnectFault::kCertificateNotAllowed;
+  }
+}
+
+ConnectFault fault_of_alert(int alert) {
+  const bool about_certificate = !doubt_about_certificate(alert, CertificateRole::kClient).empty();
+  return about_certificate ? ConnectFault::kOwnCertificateRefused : ConnectFault::kTls;
+}
+
+ConnectFault fault_of_openssl_error() {
+  const unsigned long error = ERR_peek_error();
+  const int reason = ERR_GET_LIB(error) == ERR_LIB_SSL ? ERR_GET_REASON(error) : 0;
+  const bool plain = reason == SSL_R_WRONG_VERSION_NUMBER || reason == SSL_R_PACKET_LENGTH_TOO_LONG;
+  return plain ? ConnectFault::kNoTls : ConnectFault::kTls;
+}
+
 }  // namespace etcdpp::net

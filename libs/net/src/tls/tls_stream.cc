@@ -126,6 +126,7 @@ int TlsStream::verify(X509_STORE_CTX* store, void*) {
   X509_STORE_CTX_set_error(store, problem ? openssl_reason(problem->fault) : X509_V_OK);
   if (!problem) return 1;
   self.failure_ = std::move(problem->text);
+  self.fault_ = fault_of_verdict(problem->fault);
   return 0;
 }
 
@@ -154,6 +155,7 @@ void TlsStream::on_event(const SSL* ssl, int where, int value) {
 void TlsStream::note_failure() {
   read_ended_ = write_ended_ = true;
   if (failure_.empty()) {
+    fault_ = alert_ != 0 ? fault_of_alert(alert_) : fault_of_openssl_error();
     failure_ = alert_ != 0 ? explain_alert(alert_, *credentials_, role_) : explain_openssl_error(*credentials_, role_);
   }
   ERR_clear_error();

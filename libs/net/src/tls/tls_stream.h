@@ -63,6 +63,7 @@ class TlsStream final : public ByteStream {
   IoResult flush() override;
   void shutdown_write() override;
   std::string failure() const override { return failure_; }
+  ConnectFault fault() const override { return fault_; }
 
  private:
   static const BIO_METHOD* socket_method();
@@ -86,6 +87,7 @@ class TlsStream final : public ByteStream {
   std::optional<Certificate> verified_;
   std::string unsent_;
   std::string failure_;
+  ConnectFault fault_ = ConnectFault::kClosed;
   int alert_ = 0;                  // the fatal one from the other side
   unsigned idle_messages_ = 0;     // since the last data
   std::size_t receives_left_ = 0;  // how many system calls the present operation may still make

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <etcdpp/base/clock.h>
+#include <etcdpp/net/connect_fault.h>
 #include <etcdpp/net/http1.h>
 #include <etcdpp/net/io_thread.h>
 #include <etcdpp/net/shared_piece.h>
@@ -73,6 +74,8 @@ class HttpClientCall {
   virtual std::size_t pending_bytes() const = 0;
   /// While this is true, no more bytes of the response are read.
   virtual void pause_reading(bool paused) = 0;
+  /// The cause of the failure, from the call of on_failed() on.
+  virtual ConnectFault fault() const { return ConnectFault::kOther; }
 };
 
 /// Sends HTTP/1.1 requests to other servers, in one I/O thread. Connections are kept for the next request to the same address,
