@@ -133,6 +133,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot use {{ $labels.file }}, or the key for it."
           description: "Its log says why. Until the file is repaired, no renewal or revocation in it counts, and a restart may fail."
+      - alert: EtcdppCertificateUnsuitable
+        expr: etcdpp_certificate_unsuitable{job=~".*etcd.*",problem!~"expired|not_allowed"} == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Others would refuse {{ $labels.file }} of {{ $labels.instance }}: {{ $labels.problem }}."
+          description: "Open connections go on, but new ones fail. Replace the file before any member restarts."
+      - alert: EtcdppClocksDiffer
+        expr: abs(etcdpp_peer_clock_difference_seconds{job=~".*etcd.*"}) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clocks of {{ $labels.instance }} and member {{ $labels.To }} differ by {{ $value | humanizeDuration }}."
+          description: "Members may refuse each other's tokens and new certificates. Check the time service of both machines."
       - alert: EtcdppAuditLinesDropped
         expr: increase(etcdpp_audit_dropped_lines_total{job=~".*etcd.*"}[1h]) > 0
         labels: {severity: warning}

@@ -2,7 +2,7 @@ etcdpp_add_library(config
   SOURCES src/config.cc src/config_file.cc src/duration.cc src/errc.cc src/feature_gates.cc src/flag_table.cc src/flags.cc src/secrets.cc
           src/go_syntax.cc src/help.cc src/identity.cc src/initial_cluster.cc src/journal.cc src/log_settings.cc src/supported.cc src/url.cc src/validate.cc
           src/zap_logger.cc src/yaml_document.cc src/yaml_scalar.cc src/log_rotation.cc src/old_flags.cc src/rotating_file.cc src/posix_flags.cc
-          src/etcd_service.cc src/idle_settings.cc src/source_address.cc
+          src/etcd_service.cc src/idle_settings.cc src/source_address.cc src/renamed_file.cc src/write_advice.cc
   DEPS etcdpp::base
   PRIVATE_DEPS OpenSSL::Crypto PkgConfig::yaml ZLIB::ZLIB nlohmann_json::nlohmann_json)
 set_source_files_properties(src/help.cc PROPERTIES COMPILE_DEFINITIONS "ETCDPP_VERSION=\"${PROJECT_VERSION}\"")

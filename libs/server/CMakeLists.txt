@@ -3,6 +3,7 @@ etcdpp_add_library(server
     src/core.cc src/free_memory.cc src/memory_lock.cc src/server.cc src/service_manager.cc src/threads.cc src/ticker.cc
     src/archive/archive_file.cc src/archive/archiver.cc src/archive/chapter.cc src/archive/log_archive.cc
     src/root_reset/root_plan.cc src/root_reset/root_reset.cc
+    src/start_advice.cc
   DEPS etcdpp::api etcdpp::peering etcdpp::member_tls etcdpp::member etcdpp::datadir etcdpp::state etcdpp::base
     etcdpp::config etcdpp::raft etcdpp::wal etcdpp::backend etcdpp::mvcc etcdpp::exchange etcdpp::lease etcdpp::net
     etcdpp::gateway etcdpp::transport etcdpp::messages

@@ -2,7 +2,7 @@ etcdpp_add_library(transport
   SOURCES
     src/append_stream.cc src/directory.cc src/end_of_process.cc src/errc.cc src/introduction.cc src/message_stream.cc src/peer.cc src/peer_link.cc src/peer_server.cc
     src/pipeline.cc src/prober.cc src/snapshot_receiver.cc src/snapshot_sender.cc src/stream_reader.cc src/stream_writer.cc src/transport.cc
-    src/end_evidence.cc
+    src/end_evidence.cc src/obstacle.cc
   DEPS etcdpp::base etcdpp::raft etcdpp::net
   PRIVATE_DEPS etcdpp::proto)
 

@@ -161,7 +161,8 @@ int main(int argc, char** argv) {
         .on_removed =
             [&] {
               if (removed.exchange(true)) return;
-              (*logger)->error("the member has been permanently removed from the cluster; the data-dir used by this member must be removed before you add it again",
+              (*logger)->error("the member has been permanently removed from the cluster; the data-dir used by this member must be removed before you add it again. "
+                               "Move it away, run `etcdppctl member add` unless `member list` has this member as unstarted, and start with --initial-cluster-state=existing",
                                {{"data-dir", config.effective_data_dir()}});
               kill(getpid(), SIGTERM);  // the main thread waits for it
             },

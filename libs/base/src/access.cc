@@ -29,6 +29,17 @@ std::string mode_text(mode_t mode) {
   return text;
 }
 
+/// That directory may be /home, so the advice is never to take it over.
+Error closed_parent(const std::string& path) {
+  struct stat there{};
+  std::filesystem::path parent = std::filesystem::path(path).parent_path();
+  while (parent.has_relative_path() && ::stat(parent.c_str(), &there) != 0) parent = parent.parent_path();
+  if (!parent.has_relative_path()) return errno_error(EACCES, path);
+  return errno_error(EACCES, parent.string() + " belongs to " + user_text(there.st_uid) + " and has mode " + mode_text(there.st_mode) + ", but this process runs as " +
+                                 user_text(::geteuid()) + ", which must be able to enter it to reach " + path +
+                                 ". Start as the owner of the data, or move them to a place that this user may enter. ProtectHome= of systemd closes /home and /root");
+}
+
 }  // namespace
 
 Result<> check_posix_access(const std::string& path) {
@@ -37,8 +48,7 @@ Result<> check_posix_access(const std::string& path) {
     // The file does not exist, or it is in a directory that this process may not enter. In that case, the error names
     // the directory.
     if (errno != EACCES) return {};
-    const std::string parent = std::filesystem::path(path).parent_path().string();
-    return parent.empty() || parent == path ? Result<>(errno_error(EACCES, path)) : check_posix_access(parent);
+    return closed_parent(path);
   }
   const bool directory = S_ISDIR(there.st_mode);
   if (::faccessat(AT_FDCWD, path.c_str(), R_OK | W_OK | (directory ? X_OK : 0), AT_EACCESS) == 0) return {};

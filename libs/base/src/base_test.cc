@@ -155,10 +155,11 @@ TEST_CASE("env: a file of somebody else is named with its owner and with what to
     // The outermost directory is already closed to him: it is the one to name.
     CHECK(said.find(dir + " belongs to root (uid 0) and has mode 0700") != std::string::npos);
     CHECK(said.find("uid 65534") != std::string::npos);
+    CHECK(said.find("chown") == std::string::npos);
   } else {
     CHECK(said.find(dir + "/a/f belongs to ") != std::string::npos);
+    CHECK(said.find("chown -R ") != std::string::npos);
   }
-  CHECK(said.find("chown -R ") != std::string::npos);
   CHECK(env.remove_tree(dir));
 }
 

@@ -151,9 +151,9 @@ TEST_CASE("flags: validation speaks etcd's sentences and ends with 1") {
       {"--election-timeout[60000ms] is too long, and should be set less than 50000ms", {"--election-timeout", "60000"}},
       {"--advertise-client-urls is required when --listen-client-urls is set explicitly",
        {"--listen-client-urls", "http://127.0.0.1:1"}},
-      {"expected IP in URL for binding (http://foo.com:2379)", {"--listen-client-urls", "http://foo.com:2379"}},
-      {"expected IP in URL for binding (http://:2380)", {"--listen-peer-urls", "http://:2380"}},
-      {"expected IP in URL for binding (http://foo.com:1)", {"--listen-metrics-urls", "http://foo.com:1"}},
+      {"expected IP in URL for binding (http://foo.com:2379); listen at an address of this machine, or at 0.0.0.0, and give the name only in the advertised URL", {"--listen-client-urls", "http://foo.com:2379"}},
+      {"expected IP in URL for binding (http://:2380); listen at an address of this machine, or at 0.0.0.0, and give the name only in the advertised URL", {"--listen-peer-urls", "http://:2380"}},
+      {"expected IP in URL for binding (http://foo.com:1); listen at an address of this machine, or at 0.0.0.0, and give the name only in the advertised URL", {"--listen-metrics-urls", "http://foo.com:1"}},
       {"--initial-advertise-peer-urls \"http://:2380\" must be \"host:port\" (unexpected empty host (http://:2380))",
        {"--initial-advertise-peer-urls", "http://:2380"}},
       {"--advertise-client-urls \"http://:2380\" must be in the format \"host:port\", \"unix:/path/to/socket\" or "
@@ -168,7 +168,7 @@ TEST_CASE("flags: validation speaks etcd's sentences and ends with 1") {
       {"--hold-cluster-version is \"3.5.21\", but must be 3.5, 3.6 or 3.7: the version of the etcd to which you may want to return",
        {"--hold-cluster-version=3.5.21"}},
       {"undefined auto-compaction-mode", {"--auto-compaction-mode", ""}},
-      {"unknown auto-compaction-mode \"bla\"", {"--auto-compaction-mode", "bla"}},
+      {"unknown auto-compaction-mode \"bla\"; it must be periodic or revision", {"--auto-compaction-mode", "bla"}},
       {"--compact-hash-check-time must be >0 (set to 0s)", {"--compact-hash-check-time", "0s"}},
       {"enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint",
        {"--feature-gates", "LeaseCheckpointPersist=true"}},
@@ -176,7 +176,7 @@ TEST_CASE("flags: validation speaks etcd's sentences and ends with 1") {
       {"min version (TLS1.3) is greater than max version (TLS1.2)", {"--tls-min-version", "TLS1.3", "--tls-max-version", "TLS1.2"}},
       {"cipher suites cannot be configured when only TLS1.3 is enabled", {"--tls-min-version", "TLS1.3", "--cipher-suites", "X"}},
       {"unknown log format: x, supported values json, console", {"--log-format", "x"}},
-      {"unknown logger option \"x\"", {"--logger", "x"}},
+      {"unknown logger option \"x\"; remove --logger", {"--logger", "x"}},
       {"unrecognized level: \"x\"", {"--log-level", "x"}},
       {"multi logoutput for \"default\" is not supported yet", {"--log-outputs", "stderr,default"}},
       {"--log-outputs requires a single file path when --log-rotate-config-json is defined", {"--enable-log-rotation"}},
@@ -222,7 +222,7 @@ TEST_CASE("flags: what the listeners would refuse is a fatal line, as in etcd") 
     }
     c = {};
     c.cipher_suites = {"X"};
-    list.emplace_back("unexpected TLS cipher suite \"X\"", c);
+    list.emplace_back("unexpected TLS cipher suite \"X\"; remove it from --cipher-suites", c);
     c = {};
     c.listen_client_http_urls = c.listen_client_urls;
     list.emplace_back(
@@ -349,7 +349,7 @@ TEST_CASE("file: YAML and JSON, with integers for durations, flags and environme
       {"watch-progress-notify-interval: 10m", "watch-progress-notify-interval must be a number of nanoseconds, not \"10m\""},
       {"election-timeout: 400", "--election-timeout[400ms] should be at least as 5 times as --heartbeat-interval[100ms]"},
       {"feature-gates: Foo=true", "unrecognized feature gate: Foo"},
-      {"initial-cluster-state: foo", "unexpected clusterState \"foo\""},
+      {"initial-cluster-state: foo", "unexpected clusterState \"foo\"; --initial-cluster-state must be new or existing"},
       {"log-outputs: stderr", "log-outputs must be a list, not a scalar"},
       {"name: [a]", "name must be a scalar, not a list"},
       {"- a", "the file must hold a map of flag names, not a list"},

@@ -18,6 +18,9 @@
 #include <etcdpp/base/rfc3339.h>
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/config/errc.h>
+#include <etcdpp/config/write_advice.h>
+
+#include "renamed_file.h"
 
 namespace etcdpp::config {
 
@@ -55,13 +58,16 @@ base::Result<std::unique_ptr<RotatingFile>> RotatingFile::open(const std::string
     return base::Error(Errc::kLogOutput, "open " + path + " for --enable-log-rotation: " + why);
   };
   if (const auto made = base::posix_env().make_directories(file->directory_, 0755); !made) {
-    return refuse(made.error().message());
+    return refuse(made.error().message() + advice_for_writing(made.error().code, file->directory_));
   }
   struct stat status{};
   // A device or a pipe must never be renamed.
   if (::stat(path.c_str(), &status) == 0 && !S_ISREG(status.st_mode)) return refuse("it is not a regular file");
   file->descriptor_ = open_for_appending(path, 0600);
-  if (file->descriptor_ < 0) return refuse(std::generic_category().message(errno));
+  if (file->descriptor_ < 0) {
+    const std::error_code error(errno, std::generic_category());
+    return refuse(error.message() + advice_for_writing(error, file->directory_));
+  }
   file->size_ = static_cast<std::uint64_t>(status.st_size);
   file->thread_ = std::thread(&RotatingFile::keep_tidy, file.get());
   return file;
@@ -78,6 +84,8 @@ RotatingFile::~RotatingFile() {
 }
 
 int RotatingFile::make_room(std::size_t bytes) {
+  if (follow_rename(descriptor_, path_))
+    size_ = static_cast<std::uint64_t>(std::max<off_t>(0, ::lseek(descriptor_, 0, SEEK_END)));
   if (size_ != 0 && size_ + bytes > rotation_.max_size_bytes) {
     const std::int64_t now = clock_.wall_milliseconds();
     if (now >= next_attempt_ && !rotate(now)) next_attempt_ = now + 1000;

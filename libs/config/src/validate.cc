@@ -27,7 +27,7 @@ bool is_ip(std::string host) {
 base::Result<> check_bind_urls(const std::vector<Url>& urls) {
   for (const Url& url : urls) {
     if (url.unix_socket() || url.hostname() == "localhost" || is_ip(url.hostname())) continue;
-    return refuse_config("expected IP in URL for binding (" + url.text() + ")");
+    return refuse_config("expected IP in URL for binding (" + url.text() + "); listen at an address of this machine, or at 0.0.0.0, and give the name only in the advertised URL");
   }
   return {};
 }
@@ -105,7 +105,7 @@ base::Result<> check_timing(const Config& config) {
 }
 
 base::Result<> check_log_outputs(const Config& config) {
-  if (config.logger != "zap") return refuse_config("unknown logger option " + quoted(config.logger));
+  if (config.logger != "zap") return refuse_config("unknown logger option " + quoted(config.logger) + "; remove --logger");
   const auto& outputs = config.log_outputs;
   if (outputs.size() > 1 && std::find(outputs.begin(), outputs.end(), "default") != outputs.end()) {
     return refuse_config("multi logoutput for \"default\" is not supported yet");
@@ -145,7 +145,7 @@ base::Result<> validate(const Config& config, const Given& given) {
                   "Choose one of \"initial-cluster\", \"discovery-endpoints\" or \"discovery-srv\"");
   }
   if (config.initial_cluster_state != "new" && config.initial_cluster_state != "existing") {
-    return refuse_config("unexpected clusterState " + quoted(config.initial_cluster_state));
+    return refuse_config("unexpected clusterState " + quoted(config.initial_cluster_state) + "; --initial-cluster-state must be new or existing");
   }
   if (discovery.token.empty() != discovery.endpoints.empty()) {
     return refuse_config("both --discovery-token and --discovery-endpoints must be set");
@@ -162,7 +162,7 @@ base::Result<> validate(const Config& config, const Given& given) {
   }
   if (config.auto_compaction_mode.empty()) return refuse_config("undefined auto-compaction-mode");
   if (config.auto_compaction_mode != "periodic" && config.auto_compaction_mode != "revision") {
-    return refuse_config("unknown auto-compaction-mode " + quoted(config.auto_compaction_mode));
+    return refuse_config("unknown auto-compaction-mode " + quoted(config.auto_compaction_mode) + "; it must be periodic or revision");
   }
   if (config.compact_hash_check_time <= base::Duration::zero()) {
     return refuse_config("--compact-hash-check-time must be >0 (set to " + go_duration(config.compact_hash_check_time) + ")");
@@ -182,7 +182,7 @@ base::Result<> validate(const Config& config, const Given& given) {
 base::Result<> validate_listeners(const Config& config) {
   for (const std::string& suite : config.cipher_suites) {
     if (std::find(std::begin(kCipherSuites), std::end(kCipherSuites), suite) == std::end(kCipherSuites)) {
-      return refuse_config("unexpected TLS cipher suite " + quoted(suite));
+      return refuse_config("unexpected TLS cipher suite " + quoted(suite) + "; remove it from --cipher-suites");
     }
   }
   const auto listens = [](const std::vector<Url>& urls, const Url& url) {

@@ -14,10 +14,13 @@
 #include <etcdpp/base/json_string.h>
 #include <etcdpp/base/rfc3339.h>
 #include <etcdpp/base/url_passwords.h>
+#include <etcdpp/base/temporary.h>
 #include <etcdpp/config/errc.h>
+#include <etcdpp/config/write_advice.h>
 
 #include "go_syntax.h"
 #include "journal.h"
+#include "renamed_file.h"
 #include "rotating_file.h"
 
 namespace etcdpp::config {
@@ -147,9 +150,9 @@ base::Result<std::unique_ptr<ZapLogger>> ZapLogger::open(const LogOptions& optio
   std::unique_ptr<ZapLogger> logger(new ZapLogger(options, clock));
   for (const std::string& output : options.outputs) {
     if (output == "default" || output == "stderr") {
-      logger->outputs_.push_back({STDERR_FILENO, false});
+      logger->outputs_.push_back({STDERR_FILENO});
     } else if (output == "stdout") {
-      logger->outputs_.push_back({STDOUT_FILENO, false});
+      logger->outputs_.push_back({STDOUT_FILENO});
     } else if (output == kJournalOutput) {
       ETCDPP_ASSIGN(Journal journal, Journal::open(options.journal_socket));
       logger->journal_ = std::make_unique<Journal>(std::move(journal));
@@ -161,9 +164,10 @@ base::Result<std::unique_ptr<ZapLogger>> ZapLogger::open(const LogOptions& optio
         const int saved = errno;
         return base::Error(Errc::kLogOutput, "open sink " + quoted(output) + ": open " + output + ": " +
                                                  (saved == ENOENT ? "no such file or directory"
-                                                                  : std::generic_category().message(saved)));
+                                                                  : std::generic_category().message(saved)) +
+                                                 advice_for_writing({saved, std::generic_category()}, base::parent_directory(output)));
       }
-      logger->outputs_.push_back({descriptor, true});
+      logger->outputs_.push_back({descriptor, output});
     }
   }
   return logger;
@@ -171,7 +175,7 @@ base::Result<std::unique_ptr<ZapLogger>> ZapLogger::open(const LogOptions& optio
 
 ZapLogger::~ZapLogger() {
   for (const Output& output : outputs_) {
-    if (output.owned) ::close(output.descriptor);
+    if (!output.path.empty()) ::close(output.descriptor);
   }
 }
 
@@ -240,7 +244,10 @@ void ZapLogger::write_fields(LogLevel level, std::string_view component, std::st
 
   std::lock_guard lock(mutex_);
   if (sink_) *sink_ += line;
-  for (const Output& output : outputs_) write_all(output.descriptor, line);
+  for (Output& output : outputs_) {
+    if (!output.path.empty()) follow_rename(output.descriptor, output.path);
+    write_all(output.descriptor, line);
+  }
   if (rotating_) write_all(rotating_->make_room(line.size()), line);
   if (!journal_) return;
   std::string caller;

@@ -117,7 +117,7 @@ TEST_CASE("zap logger: files are appended to, lines of many threads stay whole")
   options.outputs = {"/nonexistent/x"};
   const auto refused = ZapLogger::open(options, clock);
   REQUIRE_FALSE(refused);
-  CHECK(refused.error().context == "open sink \"/nonexistent/x\": open /nonexistent/x: no such file or directory");
+  CHECK(refused.error().context.starts_with("open sink \"/nonexistent/x\": open /nonexistent/x: no such file or directory; create"));
 }
 
 TEST_CASE("zap logger: the journal gets each line with its priority, and its absence is said at once") {

@@ -20,11 +20,29 @@ struct TlsSide {
   std::string skip_address_flag;
   const config::TlsFiles& files;
   std::vector<config::Url> urls;  ///< without those for metrics
-  bool listens_with_tls;
+  std::string secure_url;         ///< for messages: one that needs a certificate, with its flag; empty if there is none
+  std::chrono::seconds renewal;   ///< see self_signed_files()
+
+  bool listens_with_tls() const { return !secure_url.empty(); }
+  bool self_signed() const { return files.auto_tls && files.empty(); }
 };
 
-bool any_with_tls(const std::vector<config::Url>& urls) {
-  return std::ranges::any_of(urls, &config::Url::tls);
+/// No peer has a copy of a self-signed certificate, so it can be renewed before monitoring warns of its end.
+constexpr std::chrono::days kBeforeAlerts{45};
+
+std::string first_with_tls(std::initializer_list<std::pair<const char*, const std::vector<config::Url>*>> flags) {
+  for (const auto& [flag, urls] : flags) {
+    if (const auto url = std::ranges::find_if(*urls, &config::Url::tls); url != urls->end()) {
+      return url->text() + " of " + flag;
+    }
+  }
+  return {};
+}
+
+base::Result<config::TlsFiles> self_signed_files_of(const config::Config& config, const TlsSide& side, base::Env& env,
+                                                    base::Logger& logger) {
+  return self_signed_files(env, config.effective_data_dir() + "/fixtures/" + side.name, side.urls,
+                           config.self_signed_cert_validity_years, logger, side.renewal);
 }
 
 net::TlsSettings tls_settings_of(const config::Config& config, const TlsSide& side, const config::TlsFiles& files) {
@@ -65,7 +83,7 @@ void warn_of_open_doors(const TlsSide& side, bool self_signed, base::Logger& log
   if (files.auto_tls && !self_signed) logger.warn("ignoring " + side.name + " auto TLS since certs given");
   const bool demands = files.client_cert_auth || !files.trusted_ca_file.empty();
   const bool restricts = !files.crl_file.empty() || !files.allowed_cn.empty() || !files.allowed_hostname.empty();
-  if (!side.listens_with_tls) return;
+  if (!side.listens_with_tls()) return;
   if (std::ranges::count(files.allowed_cn, "") != 0) {
     logger.warn(side.allowed_cn_flag + " has an empty name, which admits the certificates without a common name");
   }
@@ -85,12 +103,10 @@ void warn_of_open_doors(const TlsSide& side, bool self_signed, base::Logger& log
 
 base::Result<net::TlsSettings> prepare_side(const config::Config& config, const TlsSide& side, base::Env& env,
                                             base::Logger& logger) {
-  const bool self_signed = side.files.auto_tls && side.files.empty();
+  const bool self_signed = side.self_signed();
   warn_of_open_doors(side, self_signed, logger);
   if (!self_signed) return tls_settings_of(config, side, side.files);
-  ETCDPP_ASSIGN(const config::TlsFiles files,
-                self_signed_files(env, config.effective_data_dir() + "/fixtures/" + side.name, side.urls,
-                                  config.self_signed_cert_validity_years, logger));
+  ETCDPP_ASSIGN(const config::TlsFiles files, self_signed_files_of(config, side, env, logger));
   net::TlsSettings settings = tls_settings_of(config, side, files);
   settings.certificate.flag = settings.key.flag = side.prefix + "auto-tls";
   settings.skip_verification = true;
@@ -99,10 +115,11 @@ base::Result<net::TlsSettings> prepare_side(const config::Config& config, const 
 
 base::Result<std::shared_ptr<net::Tls>> load_checked(const TlsSide& side, net::TlsSettings settings,
                                                      base::Logger& logger) {
-  if (side.listens_with_tls && !settings.certificate.given() && !settings.key.given()) {
+  if (side.listens_with_tls() && !settings.certificate.given() && !settings.key.given()) {
     return base::Error(net::Errc::kTlsNotConfigured, "TLS key/cert (" + settings.certificate.flag + ", " +
                                                          settings.key.flag + ") must be provided, or " + side.prefix +
-                                                         "auto-tls");
+                                                         "auto-tls, for " + side.secure_url +
+                                                         "; or give that URL a scheme without TLS");
   }
   if (!settings.allowed_common_names.empty() && !settings.allowed_hosts.empty()) {
     return base::Error(net::Errc::kBadTlsSettings,
@@ -114,7 +131,7 @@ base::Result<std::shared_ptr<net::Tls>> load_checked(const TlsSide& side, net::T
 base::Result<std::shared_ptr<net::Tls>> load_side(const TlsSide& side, net::TlsSettings settings,
                                                   base::Logger& logger) {
   auto tls = load_checked(side, std::move(settings), logger);
-  if (!tls && !side.listens_with_tls) {
+  if (!tls && !side.listens_with_tls()) {
     logger.warn("ignoring the " + side.name + " TLS settings, which no listener needs",
                 {{"error", tls.error().message()}});
     return std::shared_ptr<net::Tls>();
@@ -130,71 +147,57 @@ base::Result<std::shared_ptr<net::Tls>> load_side(const TlsSide& side, net::TlsS
   return tls;
 }
 
-/// The label `use` for each kind of file. Null: the member makes no use of it.
-struct FileUses {
-  const char* own;
-  const char* own_as_client;
-  const char* trusted;
-  const char* revoked;
+TlsSide client_side(const config::Config& config) {
+  std::vector<config::Url> urls = config.listen_client_urls;
+  urls.insert(urls.end(), config.listen_client_http_urls.begin(), config.listen_client_http_urls.end());
+  return {.name = "client",
+          .prefix = "--",
+          .allowed_cn_flag = "client-transport-security.allowed-cn",
+          .allowed_hostname_flag = "--client-cert-allowed-hostname",
+          .skip_address_flag = "client-transport-security.skip-client-san-verification",
+          .files = config.client_tls,
+          .urls = urls,
+          .secure_url = first_with_tls({{"--listen-client-urls", &config.listen_client_urls},
+                                        {"--listen-client-http-urls", &config.listen_client_http_urls},
+                                        {"--listen-metrics-urls", &config.listen_metrics_urls}}),
+          .renewal = kLastMoment};
+}
 
-  template <typename Kind>
-  const char* of(Kind kind) const {
-    if (kind == Kind::kOwn) return own;
-    if (kind == Kind::kOwnAsClient) return own_as_client;
-    return kind == Kind::kTrusted ? trusted : revoked;
-  }
-};
-
-void collect_files(net::Tls& tls, const FileUses& uses, Families& families) {
-  for (const net::CertificateExpiry& one : tls.expiries()) {
-    if (uses.of(one.kind) == nullptr) continue;
-    families.gauge("etcdpp_certificate_expiry_timestamp_seconds",
-                   "When the first of the certificates in a file expires, in seconds since 1970.",
-                   static_cast<double>(one.not_after_seconds), {{"file", one.path}, {"use", uses.of(one.kind)}});
-  }
-  for (const net::TlsFileState& one : tls.file_states()) {
-    if (uses.of(one.kind) == nullptr) continue;
-    families.gauge("etcdpp_tls_file_unusable",
-                   "1 if a certificate with its key, a file of CAs or a revocation list cannot be used as it is now.",
-                   one.usable ? 0.0 : 1.0, {{"file", one.path}, {"use", uses.of(one.kind)}});
-  }
+TlsSide peer_side(const config::Config& config) {
+  return {.name = "peer",
+          .prefix = "--peer-",
+          .allowed_cn_flag = "--peer-cert-allowed-cn",
+          .allowed_hostname_flag = "--peer-cert-allowed-hostname",
+          .skip_address_flag = "--peer-skip-client-san-verification",
+          .files = config.peer_tls,
+          .urls = config.listen_peer_urls,
+          .secure_url = first_with_tls({{"--listen-peer-urls", &config.listen_peer_urls}}),
+          .renewal = kBeforeAlerts};
 }
 
 }  // namespace
 
-void MemberTls::collect(Families& families) const {
-  if (clients) collect_files(*clients, {"server", nullptr, "client-ca", "client-crl"}, families);
-  if (peers) collect_files(*peers, {"peer", "peer-client", "peer-ca", "peer-crl"}, families);
+void renew_self_signed(const config::Config& config, base::Env& env, base::Logger& logger) {
+  for (const TlsSide& side : {client_side(config), peer_side(config)}) {
+    if (!side.self_signed()) continue;
+    if (const auto files = self_signed_files_of(config, side, env, logger); !files) {
+      logger.warn("failed to make a certificate for " + side.prefix + "auto-tls", {{"error", files.error().message()}});
+    }
+  }
 }
 
 base::Result<std::shared_ptr<net::Tls>> load_client_tls(const config::Config& config, base::Env& env,
                                                         base::Logger& logger) {
-  std::vector<config::Url> urls = config.listen_client_urls;
-  urls.insert(urls.end(), config.listen_client_http_urls.begin(), config.listen_client_http_urls.end());
-  const TlsSide side{.name = "client",
-                     .prefix = "--",
-                     .allowed_cn_flag = "client-transport-security.allowed-cn",
-                     .allowed_hostname_flag = "--client-cert-allowed-hostname",
-                     .skip_address_flag = "client-transport-security.skip-client-san-verification",
-                     .files = config.client_tls,
-                     .urls = urls,
-                     .listens_with_tls = any_with_tls(urls) || any_with_tls(config.listen_metrics_urls)};
+  const TlsSide side = client_side(config);
   ETCDPP_ASSIGN(net::TlsSettings settings, prepare_side(config, side, env, logger));
   ETCDPP_ASSIGN(std::shared_ptr<net::Tls> tls, load_side(side, std::move(settings), logger));
-  if (!side.listens_with_tls) tls.reset();
+  if (!side.listens_with_tls()) tls.reset();
   return tls;
 }
 
 base::Result<std::shared_ptr<net::Tls>> load_peer_tls(const config::Config& config, bool found_by_dns, base::Env& env,
                                                       base::Logger& logger) {
-  const TlsSide side{.name = "peer",
-                     .prefix = "--peer-",
-                     .allowed_cn_flag = "--peer-cert-allowed-cn",
-                     .allowed_hostname_flag = "--peer-cert-allowed-hostname",
-                     .skip_address_flag = "--peer-skip-client-san-verification",
-                     .files = config.peer_tls,
-                     .urls = config.listen_peer_urls,
-                     .listens_with_tls = any_with_tls(config.listen_peer_urls)};
+  const TlsSide side = peer_side(config);
   ETCDPP_ASSIGN(net::TlsSettings settings, prepare_side(config, side, env, logger));
   // Forged SRV records could name any host with a public certificate. So, as in etcd, it must be for the domain.
   if (found_by_dns && !settings.trusted.given() && config.initial_cluster.value_or("").contains("https://")) {

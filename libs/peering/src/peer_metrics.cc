@@ -1,5 +1,6 @@
 #include <etcdpp/peering/peer_metrics.h>
 
+#include <algorithm>
 #include <string>
 
 #include <etcdpp/base/bytes.h>
@@ -30,9 +31,23 @@ void add_snapshots(Families& families, const std::string& direction, const trans
   add_durations(families, name + "_total_duration_seconds", "Time of the transfers of databases.", numbers.durations, transport::SnapshotNumbers::kFirstBucket, labels);
 }
 
+void add_contact(Families& families, const transport::PeerNumbers& peer, base::Instant now) {
+  using Seconds = std::chrono::duration<double>;
+  const std::string id = base::hex(peer.id);
+  if (peer.heard_at)
+    families.gauge("etcdpp_peer_silence_seconds", "Time since the last sign of life from another member. Up to 2 s is normal.",
+                   std::max(0.0, Seconds(now - *peer.heard_at).count()), {{"From", id}});
+  if (peer.obstacle)
+    families.gauge("etcdpp_peer_unreachable", "1, under the reason, while this member cannot connect to another one.", 1,
+                   {{"To", id}, {"reason", std::string(transport::name_of_obstacle(*peer.obstacle))}});
+  if (peer.clock_difference)
+    families.gauge("etcdpp_peer_clock_difference_seconds", "The least by which the clock of another member is ahead, or behind if negative.",
+                   Seconds(*peer.clock_difference).count(), {{"To", id}});
+}
+
 }  // namespace
 
-void collect_peers(raft::NodeId self, const std::vector<transport::PeerNumbers>& peers, Families& families) {
+void collect_peers(raft::NodeId self, const std::vector<transport::PeerNumbers>& peers, base::Instant now, Families& families) {
   const std::string local = base::hex(self);
   // As in etcd, a member knows itself.
   families.gauge("etcd_network_known_peers", "Members that this one knows.", 1, {{"Local", local}, {"Remote", local}});
@@ -53,6 +68,7 @@ void collect_peers(raft::NodeId self, const std::vector<transport::PeerNumbers>&
     families.counter("etcd_network_peer_received_bytes_total", "Bytes of messages from other members.", number(peer.received_bytes), from);
     if (peer.sent_failures != 0) families.counter("etcd_network_peer_sent_failures_total", "Messages that were lost on their way.", number(peer.sent_failures), to);
     add_durations(families, "etcd_network_peer_round_trip_time_seconds", "Round trip times to other members.", peer.round_trips, transport::PeerNumbers::kFirstRoundTripBucket, to);
+    if (peer.member) add_contact(families, peer, now);
     add_snapshots(families, "send", peer.snapshots_sent, to);
     add_snapshots(families, "receive", peer.snapshots_received, from);
   }

@@ -26,6 +26,8 @@
 #include <etcdpp/api/watch/watch_service.h>
 #include <etcdpp/base/processors.h>
 #include <etcdpp/base/shell_command.h>
+#include <etcdpp/base/temporary.h>
+#include <etcdpp/config/write_advice.h>
 #include <etcdpp/gateway/gateway.h>
 #include <etcdpp/member/member.h>
 #include <etcdpp/member/ports/key_hasher.h>
@@ -49,6 +51,7 @@
 #include "archive/archiver.h"
 #include "memory_lock.h"
 #include "root_reset/root_reset.h"
+#include "start_advice.h"
 #include "threads.h"
 
 namespace etcdpp::server {
@@ -176,7 +179,8 @@ class Server::Running {
 base::Result<> Server::Running::open_audit_log(const base::Clock& clock) {
   if (config_.audit_log.empty()) return {};
   auto opened = audit::Log::open(config_.audit_log, clock, logger_);
-  if (!opened) return base::Error(opened.error().code, "--audit-log " + config_.audit_log + " cannot be opened; name a file in a directory that this user may write");
+  if (!opened) return base::Error(opened.error().code, "--audit-log " + config_.audit_log + " cannot be opened" +
+                                                           config::advice_for_writing(opened.error().code, base::parent_directory(config_.audit_log)));
   audit_log_ = std::move(*opened);
   auditor_ = std::make_unique<Auditor>(*audit_log_, clock);
   return {};
@@ -218,11 +222,12 @@ base::Result<> Server::Running::start(Options options) {
   if (config_.feature_gates.initial_corrupt_check && existed && network_) ETCDPP_TRY(compare_with_others(*member_, tls_.peers));
   add_services(seed);
   if (!config_.wal_archive.empty()) archiver_ = std::make_unique<Archiver>(member_->basics(), member_->cluster(), member_->storage(), env);
-  threads_ = std::make_unique<Threads>(*member_, io_, core_, *watch_, readers_, archiver_.get());
+  threads_ = std::make_unique<Threads>(*member_, io_, core_, *watch_, readers_, archiver_.get(), [this, &env] { renew_self_signed(config_, env, logger_); });
   if (on_peer_port) on_peer_port({*member_, [this] { threads_->core().wake(); }});
   if (network_)
     network_->start(*member_, *hasher_, {.on_messages = [this] { threads_->core().heard_peers(); }, .on_removed = on_removed, .on_diverged = [this, &env] { turn_away(env); }});
   if (options.on_waiting) options.on_waiting("a majority of the cluster");
+  for (const auto& listener : listeners_) listener->start_for(kEarlyMetrics);
   threads_->start();
   maintenance_->defragment_at_start();
   root_reset_.emplace(member_->basics(), member_->cluster(), member_->storage(), io_[0], audit_log_.get(), keyring_->bcrypt_cost());
@@ -412,7 +417,9 @@ Server::~Server() = default;
 
 base::Result<std::unique_ptr<Server>> Server::start(Options options) {
   auto running = std::make_unique<Running>(options.config, options.clock, options.logger);
-  ETCDPP_TRY(running->start(std::move(options)));
+  const config::Config& config = options.config;
+  base::Env& env = options.env;
+  if (const auto started = running->start(std::move(options)); !started) return with_next_step(started.error(), config, env);
   return std::unique_ptr<Server>(new Server(std::move(running)));
 }
 

@@ -14,13 +14,15 @@ void name_thread(const char* name) { pthread_setname_np(pthread_self(), name); }
 
 }  // namespace
 
-Threads::Threads(Member& member, net::IoThreads& io, net::IoThreads& core_io, WatchService& watch, ReaderPool& readers, Archiver* archiver)
+Threads::Threads(Member& member, net::IoThreads& io, net::IoThreads& core_io, WatchService& watch, ReaderPool& readers, Archiver* archiver,
+                 std::function<void()> renew_certificates)
     : member_(member),
       io_(io),
       core_io_(core_io),
       watch_(watch),
       readers_(readers),
       archiver_(archiver),
+      renew_certificates_(std::move(renew_certificates)),
       core_(member, io, core_io[0], [this](base::Instant now) { do_chores(now); }),
       next_purge_(member.clock().now() + kPurgeInterval),
       next_memory_look_(member.clock().now() + kMemoryInterval) {}
@@ -61,6 +63,7 @@ void Threads::do_chores(base::Instant now) {
   if (now >= next_purge_) {
     next_purge_ = now + kPurgeInterval;
     static_cast<void>(readers_.run([this] { purge(); }));
+    static_cast<void>(readers_.run([this] { renew_certificates_(); }));
   }
   if (archiver_ && now >= next_moment_) {
     next_moment_ = now + kMomentInterval;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <stop_token>
 #include <thread>
 #include <vector>
@@ -19,8 +20,10 @@ namespace etcdpp::server {
 /// Starts and stops the threads of the server (see docs/THREADS.md), and gives them their periodic work.
 class Threads {
  public:
-  /// `core_io` has one loop, with Core::kSpareThreads. `archiver` is null without --wal-archive.
-  Threads(Member& member, net::IoThreads& io, net::IoThreads& core_io, WatchService& watch, ReaderPool& readers, Archiver* archiver);
+  /// `core_io` has one loop, with Core::kSpareThreads. `archiver` is null without --wal-archive. The thread `reader` runs
+  /// `renew_certificates` twice a minute.
+  Threads(Member& member, net::IoThreads& io, net::IoThreads& core_io, WatchService& watch, ReaderPool& readers, Archiver* archiver,
+          std::function<void()> renew_certificates);
   ~Threads();
 
   void start();
@@ -42,6 +45,7 @@ class Threads {
   WatchService& watch_;
   ReaderPool& readers_;
   Archiver* const archiver_;
+  const std::function<void()> renew_certificates_;
   Core core_;
   std::atomic<bool> stopping_{false};
   std::stop_source prealloc_stop_;

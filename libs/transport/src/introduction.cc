@@ -99,6 +99,14 @@ bool is_of_cluster(const net::HttpHeaders& answer, const Transport::Options& opt
   return lookup_in(answer).header("X-Etcd-Cluster-ID") == base::hex(options.cluster_id);
 }
 
+bool is_of_member(const net::HttpHeaders& answer) { return !lookup_in(answer).header("X-Etcd-Cluster-ID").empty(); }
+
+Refusal meaning_of_refusal(std::string_view text) {
+  if (text.starts_with(kIncompatibleVersion)) return Refusal::kVersion;
+  if (text.starts_with(kWrongRecipient)) return Refusal::kOtherMember;
+  return text.starts_with(kUnknownSender) ? Refusal::kNotKnownThere : Refusal::kOther;
+}
+
 bool has_streams(const net::HttpHeaders& answer) {
   const auto version = version_of(lookup_in(answer), "X-Server-Version");
   return version && *version >= MinorVersion{2, 1};

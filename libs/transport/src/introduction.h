@@ -7,6 +7,7 @@
 
 #include <etcdpp/net/http1.h>
 #include <etcdpp/transport/database_form.h>
+#include <etcdpp/transport/obstacle.h>
 #include <etcdpp/transport/transport.h>
 
 namespace etcdpp::transport {
@@ -16,6 +17,8 @@ namespace etcdpp::transport {
 /// The texts by which a refused member learns the reason. Both sides compare them.
 inline constexpr std::string_view kIncompatibleVersion = "incompatible version";
 inline constexpr std::string_view kClusterIdMismatch = "cluster ID mismatch";
+inline constexpr std::string_view kWrongRecipient = "to field mismatch";
+inline constexpr std::string_view kUnknownSender = "error sender not found";
 
 /// A version without its patch level, which does not matter between members.
 struct MinorVersion {
@@ -37,6 +40,10 @@ std::optional<std::string_view> find_refusal(const net::HttpRequest& request, co
 bool is_from_old_etcd(const net::HttpRequest& request);
 /// Whether an answer comes from a member of this cluster, and not from a proxy or the next owner of the address.
 bool is_of_cluster(const net::HttpHeaders& answer, const Transport::Options& options);
+/// Whether an answer comes from a member of any cluster.
+bool is_of_member(const net::HttpHeaders& answer);
+/// What a member of this cluster means by the text with which it refuses a stream.
+Refusal meaning_of_refusal(std::string_view text);
 /// The header that says whether an answer comes from a member that has our streams. Before etcd 2.1, there was none.
 bool has_streams(const net::HttpHeaders& answer);
 

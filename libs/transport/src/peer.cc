@@ -13,7 +13,7 @@ Peer::Peer(Context& context, raft::NodeId id, std::vector<std::string> urls)
       prober_(remote.link),
       end_(remote.link) {
   remote.link.on_stream_opened = [this] {
-    end_.heard();
+    heard();
     prober_.connected();
   };
   remote.link.on_stream_lost = [this] {

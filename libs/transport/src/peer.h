@@ -23,7 +23,10 @@ class Peer {
   /// The peer has opened a stream.
   void attach(StreamKind kind, net::HttpExchangePtr exchange);
   /// The peer has sent a message as a request.
-  void heard() { end_.heard(); }
+  void heard() {
+    end_.heard();
+    remote.link.heard();
+  }
 
   /// The message leaves with flush(), or is dropped and reported.
   void send(raft::Message message);

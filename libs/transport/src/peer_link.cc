@@ -22,6 +22,18 @@ void PeerLink::succeeded() {
   context.ledger.change(id, [now = context.thread.now()](PeerNumbers& numbers) { numbers.active_since = now; });
 }
 
+void PeerLink::heard() {
+  context.ledger.change(id, [now = context.thread.now()](PeerNumbers& numbers) { numbers.heard_at = now; });
+}
+
+void PeerLink::note(std::optional<Obstacle> obstacle) {
+  if (obstacle == Obstacle(Refusal::kOtherCluster) && !std::exchange(told_of_other_cluster_, true))
+    context.logger.warn("the URL of another member leads to another cluster. If one of the two was started with another --initial-cluster, --initial-cluster-token or "
+                        "--initial-cluster-state than the rest, correct that, move its data directory away, and start it again",
+                        {{"remote-peer-id", base::hex(id)}});
+  context.ledger.change(id, [&obstacle](PeerNumbers& numbers) { numbers.obstacle = obstacle; });
+}
+
 void PeerLink::failed(std::string_view what, std::string_view why) {
   if (!std::exchange(active_, false)) return;
   context.logger.warn("peer became inactive (message send to peer failed)", {{"peer-id", base::hex(id)}, {"connection", what}, {"error", why}});

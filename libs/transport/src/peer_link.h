@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,6 +28,10 @@ class PeerLink {
   std::function<void()> on_stream_lost = [] {};
 
   void succeeded();
+  /// The peer's process has given a sign of life.
+  void heard();
+  /// Notes why no stream can be opened at the peer, or that one is open.
+  void note(std::optional<Obstacle> obstacle);
   bool active() const { return active_; }
   /// `what` is the connection, such as "stream Message", and `why` is the error.
   void failed(std::string_view what, std::string_view why);
@@ -36,6 +41,7 @@ class PeerLink {
 
  private:
   bool active_ = false;
+  bool told_of_other_cluster_ = false;
   std::string last_refusal_;
 };
 

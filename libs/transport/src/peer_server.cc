@@ -121,9 +121,9 @@ void PeerServer::open_stream(net::HttpExchangePtr exchange) {
   Peer* const peer = directory_.find_peer(*from);
   if (peer == nullptr) {
     directory_.add_remote(*from, split_urls(request.header("X-PeerURLs")));
-    return answer(*exchange, 404, "error sender not found", identity);
+    return answer(*exchange, 404, kUnknownSender, identity);
   }
-  if (request.header("X-Raft-To") != base::hex(context_.options.id)) return answer(*exchange, 412, "to field mismatch", identity);
+  if (request.header("X-Raft-To") != base::hex(context_.options.id)) return answer(*exchange, 412, kWrongRecipient, identity);
   context_.note_abilities(*from, request.headers);
   peer->attach(folder == stream_path(StreamKind::kAppend) ? StreamKind::kAppend : StreamKind::kMessage, std::move(exchange));
 }

@@ -27,6 +27,7 @@ class Prober final : private net::HttpClientHandler, private net::Timer {
   void on_body(std::string_view bytes) override { text_.append(bytes.substr(0, 256 - text_.size())); }
   void on_end() override;
   void on_failed(const std::string& why) override;
+  void compare_clocks(std::optional<std::chrono::milliseconds> difference);
   void next();
 
   PeerLink& link_;
@@ -42,5 +43,7 @@ class Prober final : private net::HttpClientHandler, private net::Timer {
 /// The answer of GET /raft/probing, {"OK":true,"Now":"2026-01-31T12:00:00.123Z"}, and the time in it.
 std::string probe_answer(std::int64_t wall_milliseconds);
 std::optional<std::int64_t> probed_time(std::string_view answer);
+/// The least by which a peer's clock is ahead (positive) or behind. Its answer has shown `theirs`, and has arrived at `ours`.
+std::chrono::milliseconds least_clock_difference(std::int64_t theirs, std::int64_t ours, base::Duration round_trip);
 
 }  // namespace etcdpp::transport

@@ -13,3 +13,17 @@ TEST_CASE("transport: the time in a probe's answer is read in every zone") {
     CHECK_MESSAGE(!probed_time(bad), bad);
   }
 }
+
+TEST_CASE("transport: a slow probe never makes clocks seem further apart than they are") {
+  using std::chrono::milliseconds;
+  for (const std::int64_t ahead : {-600'000, -40, 0, 40, 600'000}) {
+    for (const std::int64_t there : {0, 1, 3000}) {
+      for (const std::int64_t back : {0, 1, 3000}) {
+        const auto found = least_clock_difference(there + ahead, there + back, milliseconds(there + back)).count();
+        CHECK(found * ahead >= 0);
+        CHECK(std::abs(found) <= std::abs(ahead));
+        CHECK(std::abs(found - ahead) <= there + back);
+      }
+    }
+  }
+}

@@ -43,11 +43,13 @@ void StreamReader::on_head(unsigned status, const net::HttpHeaders& headers) {
   if (status != 200 || !has_streams(headers)) {
     refusal_ = status;
     of_cluster_ = is_of_cluster(headers, link_.context.options);
+    of_member_ = is_of_member(headers);
     return;
   }
   if (kind_ == StreamKind::kAppend) decoder_.emplace<AppendStreamDecoder>(link_.context.options.id, link_.id);
   else decoder_.emplace<MessageStreamDecoder>();
   link_.succeeded();
+  link_.note(std::nullopt);
   link_.on_stream_opened();
   link_.context.logger.info("established TCP streaming connection with remote peer",
                             {{"stream-reader-type", stream_name(kind_)}, {"local-member-id", base::hex(link_.context.options.id)}, {"remote-peer-id", base::hex(link_.id)}});
@@ -72,6 +74,7 @@ void StreamReader::read(std::string_view bytes) {
   for (raft::Message& message : messages_)
     if (!link_.context.deliver(std::move(message))) ++dropped;
   link_.context.ledger.change(link_.id, [&](PeerNumbers& numbers) {
+    numbers.heard_at = link_.context.thread.now();
     numbers.received_bytes += bytes.size();
     numbers.received_failures += dropped + (decoded ? 0 : 1);
   });
@@ -81,6 +84,7 @@ void StreamReader::read(std::string_view bytes) {
 void StreamReader::on_end() {
   if (refusal_ == 0) return on_failed("the peer has ended the stream");
   link_.urls.failed(url_);
+  link_.note(of_cluster_ ? meaning_of_refusal(refusal_text_) : of_member_ ? Refusal::kOtherCluster : Refusal::kNotAMember);
   link_.refused(stream_name(kind_), refusal_, refusal_text_, of_cluster_);
   open_later();
 }
@@ -94,6 +98,8 @@ void StreamReader::on_failed(const std::string& why) {
   } else {
     link_.urls.failed(url_);
   }
+  // Why a stream has ended says little: the next attempt, a moment later, tells more.
+  if (!lost || call_->fault() == net::ConnectFault::kSilent) link_.note(call_->fault());
   link_.failed(stream_name(kind_), why);
   if (lost) link_.on_stream_lost();
   open_later();

@@ -42,6 +42,7 @@ class StreamReader final : private net::HttpClientHandler, private net::Timer {
   unsigned refusal_ = 0;        // the status of an answer that is no stream
   std::string refusal_text_;
   bool of_cluster_ = false;     // whether a member has sent that answer
+  bool of_member_ = false;      // the same for a member of any cluster
   std::variant<std::monostate, AppendStreamDecoder, MessageStreamDecoder> decoder_;
   std::vector<raft::Message> messages_;
 };

@@ -21,6 +21,7 @@ import urllib.parse
 import urllib.request
 from pathlib import Path
 
+from certificates import LOOPBACK
 from installed import ROOT
 from member import check, check_equal, end, free_port, read, wait_until
 from tls_members import TlsMembers, encoded
@@ -81,6 +82,14 @@ CASES = {
     "CertificateExpiresSoon": (1, {EXPIRY: f"{30 * DAY + 7200}x240"}),
     "CertificateExpires": (0, {EXPIRY: turns(31 * DAY, 6 * DAY)}),
     "TlsFileUnusable": (5, {'etcdpp_tls_file_unusable{file="f"}': turns(0, 1)}),
+    "CertificateUnsuitable": (
+        5,
+        {
+            'etcdpp_certificate_unsuitable{file="f",problem="wrong_name"}': "_x120 1x120",
+            'etcdpp_certificate_unsuitable{file="f",problem="not_allowed"}': "1x240",
+        },
+    ),
+    "ClocksDiffer": (10, {'etcdpp_peer_clock_difference_seconds{To="2"}': turns(0.9, -2)}),
     "AuditLinesDropped": (0, {"etcdpp_audit_dropped_lines_total": turns(0, 1)}),
     "SlowDisk": (
         35,
@@ -212,8 +221,10 @@ def scrape(cluster, prometheus):
     first, _, last = cluster.all.values()
     alarm = {"action": "ACTIVATE", "alarm": "NOSPACE", "memberID": cluster.status(first)["header"]["member_id"]}
     cluster.call(first, "/v3/maintenance/alarm", alarm)
+    cluster.install(cluster.ca.issue("renewed", hosts=LOOPBACK, usage="serverAuth"))
     queries = list(alert_queries(prometheus))
     wait_until("each metric of an alert exists", lambda: answered(queries), 120, lambda: queries)
+    cluster.install(cluster.ca.issue("sound", hosts=LOOPBACK))
     last.end(kill=True)
 
     def noticed():

@@ -1,6 +1,7 @@
 #include <etcdpp/api/http/metrics_page.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include <etcdpp/api/call/guard_metrics.h>
 #include <etcdpp/api/watch/watch_service.h>
@@ -28,6 +29,21 @@ double number(const T& n) {
   return static_cast<double>(n);
 }
 
+/// It is empty until the member has applied the entry that added it.
+std::vector<std::string> own_peer_urls(const Cluster& cluster) {
+  const auto facts = cluster.facts();
+  const auto own = facts->membership.members().find(cluster.state().member_id);
+  return own == facts->membership.members().end() ? std::vector<std::string>() : own->second.peer_urls;
+}
+
+void collect_space(Families& families, const char* directory, const std::string& path) {
+  std::error_code failed;
+  const std::filesystem::space_info space = std::filesystem::space(path, failed);
+  if (failed || space.capacity == 0) return;
+  families.gauge("etcdpp_disk_free_bytes", "Free space on the disk of the data directory, and on that of the log.", number(space.available), {{"directory", directory}});
+  families.gauge("etcdpp_disk_size_bytes", "Size of the disk of the data directory, and of that of the log.", number(space.capacity), {{"directory", directory}});
+}
+
 }  // namespace
 
 std::string MetricsPage::text() const {
@@ -38,8 +54,8 @@ std::string MetricsPage::text() const {
   collect_leases(families);
   grpc_.collect(families, basics_.config.metrics == "extensive");
   versions_.collect(families);
-  if (network_) collect_peers(cluster_.state().member_id, network_->numbers(), families);
-  tls_.collect(families);
+  if (network_) collect_peers(cluster_.state().member_id, network_->numbers(), basics_.clock.now(), families);
+  tls_.collect(basics_.config, own_peer_urls(cluster_), families);
   collect_guards(families);
   collect_process(families);
   for (const std::string_view name : kZeroCounters) families.counter(name, "Always 0 in this server.", 0);
@@ -58,6 +74,10 @@ void MetricsPage::collect_server(Families& families) const {
   families.counter("etcd_server_heartbeat_send_failures_total", "Heartbeats that left more than an interval late.", number(state.late_heartbeats.load()));
   families.gauge("etcd_server_snapshot_apply_in_progress_total", "1 while a snapshot from another member is being installed.", metrics.installing_snapshot);
   families.gauge("etcdpp_state_diverged", "1 if the data of this member differ from those of a majority.", state.diverged);
+  families.gauge("etcdpp_serving", "0 while this member has not reached a majority since its start, so that clients wait.", state.published);
+  families.gauge("etcdpp_time_seconds", "The clock of this member, in seconds since 1970.", number(basics_.clock.wall_milliseconds()) / 1000);
+  families.gauge("etcdpp_commit_overdue_seconds", "For how long a commit of the database has been due.",
+                 std::chrono::duration<double>(base::Duration(state.uncommitted_for.load())).count());
   const RoomFacts room = state.room;
   families.gauge("etcdpp_disk_full", "0 while this member has room; 1 if a disk is full; 2 if only its reserve is left; 3 if it applies nothing.", std::to_underlying(room.own));
   families.gauge("etcdpp_disk_full_refuses_puts", "1 while no majority of the members has room for puts.", room.refuses_puts);
@@ -109,6 +129,8 @@ void MetricsPage::collect_server(Families& families) const {
 
 void MetricsPage::collect_disk(Families& families) const {
   const MemberMetrics& metrics = basics_.metrics;
+  collect_space(families, "data", basics_.config.effective_data_dir());
+  collect_space(families, "wal", basics_.config.effective_wal_dir());
   families.histogram("etcd_disk_wal_fsync_duration_seconds", "Time of one fdatasync of the write-ahead log.", metrics.wal_sync);
   families.histogram("etcd_disk_wal_write_duration_seconds", "Time of one write to the write-ahead log.", metrics.wal_write);
   families.gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the write-ahead log.", number(metrics.wal_bytes.value()));

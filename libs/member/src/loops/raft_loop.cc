@@ -9,10 +9,22 @@
 
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/config/duration.h>
+#include <etcdpp/member/loops/contradiction.h>
 #include <etcdpp/raft/errc.h>
+#include <etcdpp/state/divergence.h>
 #include <etcdpp/state/errc.h>
 
 namespace etcdpp::server {
+
+namespace {
+
+/// The next step for a member whose log must not take part any more.
+std::string way_to_replace(const ApplyLoop& apply, raft::NodeId self) {
+  return fmt::format("stop its service, move its data directory away and keep it, run `{}`, and start with the settings that it shows",
+                     command_for_voters(apply.facts()->membership, self).word("member").word("replace").word(base::hex(self)).text());
+}
+
+}  // namespace
 
 RaftLoop::RaftLoop(raft::RawNode raw, std::unique_ptr<raft::MemoryStorage> storage, std::size_t inbox_bytes, Ports ports)
     : storage_(std::move(storage)),
@@ -163,7 +175,7 @@ void RaftLoop::message_refused(raft::NodeId from, raft::MessageType type, const 
   if (why.code == raft::Errc::kLostEntries) {
     ports_.failure.report("the log of this member has lost entries that it had acknowledged",
                           base::Error(why.code, fmt::format("{}. The data directory is probably an old copy, or was emptied. This member must not take part any more, because it could vote away "
-                                                            "what others rely on: remove it from the cluster, and add it again with an empty data directory", why.context)));
+                                                            "what others rely on: {}", why.context, way_to_replace(*apply_, ports_.member.member_id))));
     return;
   }
   ports_.logger.debug("raft message refused",
@@ -176,6 +188,17 @@ bool RaftLoop::admits(const raft::Message& message) {
   using enum raft::MessageType;
   const bool needs_disk = message.type == kApp || message.type == kProp || message.type == kVote || message.type == kPreVote || message.type == kTimeoutNow;
   if (needs_disk && ports_.member.room.load().stalled()) return false;
+  if (message.type == kApp && message.term >= node_.raw().term()) {
+    if (const auto found = find_contradiction(message, *storage_, std::max<raft::Index>(node_.raw().applied(), ports_.member.committed))) {
+      ports_.failure.report("the log of this member contradicts the leader's",
+                            base::Error(Errc::kBadDataDirectory,
+                                        fmt::format("its entry {} differs from that of leader {:x}. The others have probably gone back to older copies of their "
+                                                    "data, and have written another history since. Only this member may still have the writes that they lost (waldump shows them). To "
+                                                    "go on with the history of the others: {}",
+                                                    *found, message.from, way_to_replace(*apply_, ports_.member.member_id))));
+      return false;
+    }
+  }
   return succession_.admits(message);
 }
 

@@ -170,6 +170,17 @@ bool was_just_restored(Questions& questions, const RunningCluster& cluster) {
   return restored;
 }
 
+/// A member that `member add` has made room for must not found a cluster. Unlike the first members, it has no name before it has run.
+base::Result<> check_not_added(const config::Config& config, const RunningCluster& cluster, std::uint64_t id_by_flags) {
+  const std::vector<std::string> urls = config::url_texts(config.initial_advertise_peer_urls);
+  for (const MemberRecord& member : cluster.members)
+    if (member.id != id_by_flags && member.name.empty() && member.client_urls.empty() && same_urls(member.peer_urls, urls))
+      return base::Error(Errc::kCannotJoin, fmt::format("the running cluster of {} has added this member as {:x}, but the settings would found a new cluster. Start with "
+                                                        "--initial-cluster-state=existing (ETCD_INITIAL_CLUSTER_STATE); the data directory can stay as it is",
+                                                        cluster.told_by, member.id));
+  return {};
+}
+
 Joining join(RunningCluster cluster, std::uint64_t self, base::Logger& logger) {
   logger.info("joining a running cluster", {{"local-member-id", base::hex(self)}, {"cluster-id", base::hex(cluster.id)}, {"members", cluster.members.size()}});
   std::erase_if(cluster.members, [self](const MemberRecord& member) { return member.id == self; });
@@ -202,6 +213,7 @@ base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, s
           (member.id == self->id || (cluster->id == identity.cluster_id && same_urls(member.peer_urls, config::url_texts(config.initial_advertise_peer_urls)))))
         return base::Error(Errc::kCannotJoin, fmt::format("member {0:x} has already been bootstrapped. If its data directory is lost, run `etcdppctl member replace "
                                                           "{0:x}`, and start with the settings that it shows", member.id));
+    if (self != identity.members.end()) ETCDPP_TRY(check_not_added(config, *cluster, self->id));
     if (cluster->id != identity.cluster_id || self == identity.members.end()) return std::nullopt;
     ETCDPP_TRY(check_first_versions(questions, *cluster, self->id));
     // With an empty log, this member can take the database also from a leader that needs it for its majority.
@@ -210,7 +222,8 @@ base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, s
   }
   if (!cluster)
     return base::Error(Errc::kCannotJoin, fmt::format("cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs ({}); start "
-                                                      "the cluster first, or correct --initial-cluster", fmt::join(urls, ", ")));
+                                                      "the cluster first, or correct --initial-cluster. If the cluster has never run, start with --initial-cluster-state=new",
+                                                      fmt::join(urls, ", ")));
   ETCDPP_ASSIGN(const MemberRecord self, when_names_resolve(logger, [&](const auto& resolve) { return find_self(config, flags, *cluster, resolve); }));
   // The first members of a cluster, also of a restored one, have their names before they have run.
   if (!self.client_urls.empty())

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include <etcdpp/config/write_advice.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/wal/errc.h>
 #include <etcdpp/wal/layout.h>
@@ -75,7 +76,7 @@ void LogArchive::failed(const base::Error& why) {
   tell_again_ = next_try_ + kTellFailureEach;
   ports_.logger.warn("the log could not be archived; the member goes on, and tries again. Make room in the archive, or check that its disk is mounted and can be written",
                      {{"archive", ports_.archive},
-                      {"error", why.message()},
+                      {"error", why.message() + (why.code == std::errc::read_only_file_system ? config::advice_for_writing(why.code, ports_.archive) : "")},
                       {"waiting-segments", ports_.metrics.archive_waiting.load()}});
 }
 

@@ -33,7 +33,8 @@ struct LogOptions {
   base::LogLevel level = base::LogLevel::kInfo;
   LogFormat format = LogFormat::kJson;
   /// "stderr" or "default", "stdout", paths of files, or "systemd/journal". Lines are appended to a file, which is
-  /// created if it does not exist. A line that the journal does not accept goes to standard error.
+  /// created if it does not exist, also after a rename. A line that the journal does not accept goes to standard
+  /// error.
   std::vector<std::string> outputs{"default"};
   /// The socket of the journal. Tests use their own.
   std::string journal_socket = "/run/systemd/journal/socket";
@@ -82,7 +83,7 @@ class ZapLogger final : public base::Logger {
  private:
   struct Output {
     int descriptor;
-    bool owned;
+    std::string path{};  ///< empty for the standard files, which are not owned
   };
   struct Counter {
     std::atomic<std::int64_t> second{-1};

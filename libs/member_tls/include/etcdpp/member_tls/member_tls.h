@@ -1,6 +1,8 @@
 #pragma once
 
 #include <memory>
+#include <string>
+#include <vector>
 
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/logger.h>
@@ -16,9 +18,14 @@ struct MemberTls {
   std::shared_ptr<net::Tls> clients;  ///< also for metrics
   std::shared_ptr<net::Tls> peers;
 
-  /// Adds when they expire, and which files are unusable. It reads them, so do not call it in an I/O thread.
-  void collect(Families& families) const;
+  /// Adds when they expire, which files are unusable, and why others would refuse them. `peer_urls` are those that the
+  /// cluster has for this member. It reads the files, so do not call it in an I/O thread.
+  void collect(const config::Config& config, const std::vector<std::string>& peer_urls, Families& families) const;
 };
+
+/// Renews the certificates of --auto-tls and --peer-auto-tls if that is due. A failure only gives a warning. Call it
+/// every few minutes, and not in an I/O thread.
+void renew_self_signed(const config::Config& config, base::Env& env, base::Logger& logger);
 
 /// These functions turn etcd's flags into a net::Tls, and warn about flags that protect less than they seem to. Files
 /// that no listener needs may be unusable; that gives a warning, and the result is null.

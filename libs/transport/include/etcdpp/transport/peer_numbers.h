@@ -8,6 +8,7 @@
 #include <etcdpp/base/clock.h>
 #include <etcdpp/raft/types.h>
 #include <etcdpp/transport/database_form.h>
+#include <etcdpp/transport/obstacle.h>
 
 namespace etcdpp::transport {
 
@@ -61,6 +62,10 @@ struct PeerNumbers {
   DatabaseForm takes = DatabaseForm::kBolt;  ///< the form that the member has announced last
   base::Duration round_trip{};               ///< the shortest of the latest ones; zero before the first
   bool lacks_users = false;                  ///< see Transport::lacks_users()
+  std::optional<base::Instant> heard_at{};   ///< the last sign of life from its process
+  std::optional<Obstacle> obstacle{};        ///< set while no stream can be opened there
+  /// Its clock minus this one, at least. It is empty while probes fail.
+  std::optional<std::chrono::milliseconds> clock_difference{};
 };
 
 }  // namespace etcdpp::transport

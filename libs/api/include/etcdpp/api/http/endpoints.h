@@ -9,6 +9,9 @@
 
 namespace etcdpp::server {
 
+/// The only request that the client port answers before the member serves. A plain /metrics waits, as in etcd.
+inline constexpr std::string_view kEarlyMetrics = "/metrics?early=true";
+
 /// Adds the HTTP endpoints of the client port: /version, /metrics, /debug/vars and the health checks (see
 /// docs/COMPATIBILITY.md). --cors and --host-whitelist apply to all handlers of the server. The arguments must outlive the server.
 void add_endpoints(net::HttpServer& server, const Basics& basics, const Cluster& cluster, const Storage& storage, const MetricsPage& metrics,

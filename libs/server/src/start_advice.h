@@ -1,0 +1,13 @@
+#pragma once
+
+#include <etcdpp/base/env.h>
+#include <etcdpp/base/result.h>
+#include <etcdpp/config/config.h>
+
+namespace etcdpp::server {
+
+/// Adds the setting and the next step to an error of the system that has ended a start: a port that cannot be bound, or
+/// a directory that cannot be written. Other errors have both already, and stay as they are.
+base::Error with_next_step(base::Error error, const config::Config& config, base::Env& env);
+
+}  // namespace etcdpp::server
