@@ -44,6 +44,7 @@ ROOMS = {
     "transport": {"base", "raft", "proto", "net"},
     "client": {"base", "net"},
     "console": {"base", "mvcc", "kubernetes", "inspect", "net"},
+    "scrub": {"base", "wal", "backend"},
     "metrics": {"base"},
     "query": {"base", "proto", "backend", "mvcc"},
     "member_tls": {"base", "config", "net", "metrics"},
@@ -54,7 +55,7 @@ ROOMS["datadir"] = ROOMS["state"] | {"state"}
 ROOMS["member"] = ROOMS["datadir"] | {"datadir"}
 ROOMS["peering"] = ROOMS["member"] | {"member", "net", "transport", "member_tls"}
 ROOMS["api"] = ROOMS["peering"] | {"peering", "audit", "credentials"}
-ROOMS["server"] = ROOMS["api"] | {"api", "gateway", "tracing"}
+ROOMS["server"] = ROOMS["api"] | {"api", "gateway", "tracing", "scrub"}
 
 # What a folder must not include, not even through other headers, and why. Tests may.
 OUT_OF_REACH = {

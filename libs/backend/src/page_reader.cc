@@ -90,6 +90,10 @@ base::Error PageReader::damaged(std::uint64_t page, const std::string& what) con
 
 base::Result<std::unique_ptr<PageReader>> PageReader::open(base::Env& env, const std::string& path) {
   ETCDPP_ASSIGN(auto file, env.open(path, base::OpenMode::kReadOnly));
+  return open(std::move(file));
+}
+
+base::Result<std::unique_ptr<PageReader>> PageReader::open(std::unique_ptr<base::File> file) {
   std::unique_ptr<PageReader> reader(new PageReader(std::move(file)));
   ETCDPP_TRY(reader->read_metas());
   return reader;

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <cstring>
+#include <limits>
 
 #include <etcdpp/backend/errc.h>
 #include <etcdpp/backend/page_reader.h>
@@ -16,7 +17,7 @@ constexpr std::uint64_t kPagesNotWritten = 1u << 20;
 
 }  // namespace
 
-// Walks over the whole file once, and marks each page that it reaches.
+// Walks over the whole file once, or over a slice of it, and marks each page that it reaches.
 class PageReader::Verifier {
  public:
   Verifier(PageReader& reader, const RowCheck& check_row, const RowVisit& visit_row)
@@ -34,6 +35,14 @@ class PageReader::Verifier {
     return {};
   }
 
+  base::Result<std::optional<Place>> run_slice(const Place& from, std::uint64_t pages) {
+    from_ = from;
+    most_pages_ = pages;
+    ETCDPP_TRY(walk(reader_.meta_.trees[1], Kind::kMain, {}));
+    if (!next_) ETCDPP_TRY(walk(reader_.meta_.trees[0], Kind::kFree, {}));
+    return next_;
+  }
+
  private:
   enum class Kind { kFree, kMain, kRows };
   // The counts for the tree that is being walked.
@@ -46,6 +55,7 @@ class PageReader::Verifier {
     std::uint64_t leaf_pages = 0;
     std::uint64_t overflow_pages = 0;
     base::Bytes last_key{};
+    bool whole = true;  // false if parts of the tree lie outside of the slice
   };
 
   base::Result<> reach(std::uint64_t number, std::uint64_t from) {
@@ -68,6 +78,7 @@ class PageReader::Verifier {
     } else if (tree.depth != 0) {
       return reader_.damaged(where, "has a tree with a depth, but without a root");
     }
+    if (!walk.whole) return {};
     if (walk.entries != tree.entries) return reader_.damaged(where, "is the root of a tree whose number of rows is wrong");
     if (walk.branch_pages != tree.branch_pages || walk.leaf_pages != tree.leaf_pages || walk.overflow_pages != tree.overflow_pages)
       return reader_.damaged(where, "is the root of a tree whose number of pages is wrong");
@@ -83,9 +94,18 @@ class PageReader::Verifier {
     for (std::size_t i = 0; i < page.count(); ++i) {
       const base::BytesView low = i == 0 ? from : page.key(i);
       const base::BytesView high = i + 1 < page.count() ? page.key(i + 1) : below;
-      ETCDPP_TRY(descend(walk, page.child(i), depth + 1, low, high, number));
+      if (in_slice(walk, low, high)) ETCDPP_TRY(descend(walk, page.child(i), depth + 1, low, high, number));
     }
     return {};
+  }
+
+  // Whether to enter the child with these keys. The slice ends at the first child for which no pages are left.
+  bool in_slice(Walk& walk, base::BytesView low, base::BytesView high) {
+    if (walk.kind != Kind::kRows) return true;
+    if (!next_ && walk.leaf_pages + walk.overflow_pages >= most_pages_) next_ = Place{base::Bytes(walk.name), base::Bytes(low)};
+    const bool inside = !next_ && (walk.name != from_.tree || high.empty() || high > from_.key);
+    walk.whole = walk.whole && inside;
+    return inside;
   }
 
   base::Result<> leaf(Walk& walk, std::uint64_t number, base::BytesView from, base::BytesView below) {
@@ -152,6 +172,7 @@ class PageReader::Verifier {
       case Kind::kMain: {
         if (flags != kSubTree || value.size() != kTreeRecordSize)
           return reader_.damaged(page.number(), "has a row in the main tree that is not a tree");
+        if (next_ || page.key(i) < from_.tree) return {};
         const Tree tree = parse_tree(value.data());
         return this->walk(tree, Kind::kRows, page.key(i));
       }
@@ -213,6 +234,9 @@ class PageReader::Verifier {
   const RowCheck& check_row_;
   const RowVisit& visit_row_;
   std::vector<bool> reached_;
+  Place from_;
+  std::uint64_t most_pages_ = std::numeric_limits<std::uint64_t>::max();
+  std::optional<Place> next_;  // set when the slice is full
   base::Bytes room_;  // a value on pages of its own
   base::Bytes window_;
   std::uint64_t window_first_ = 0;
@@ -221,7 +245,6 @@ class PageReader::Verifier {
 };
 
 base::Result<> PageReader::verify_metas() {
-  if (!both_metas_) return base::Error(Errc::kDamaged, path() + ": one of the two meta pages is damaged");
   const std::optional<Meta> metas[] = {read_meta(0), read_meta(page_size_)};
   for (std::uint64_t page : {0, 1}) {
     if (!metas[page]) return damaged(page, "is not a meta page");
@@ -234,14 +257,26 @@ base::Result<> PageReader::verify_metas() {
   return {};
 }
 
-base::Result<> PageReader::verify(const RowCheck& check_row, const RowVisit& visit_row) {
-  ETCDPP_TRY(verify_metas());
+base::Result<> PageReader::verify_outline() {
+  if (!both_metas_) return base::Error(Errc::kDamaged, path() + ": one of the two meta pages is damaged");
   ETCDPP_ASSIGN(const std::uint64_t file_size, file_->size());
   // LMDB may leave the last pages unwritten if the same transaction has created and freed them, but the file is never
   // this short.
   if (file_size / page_size_ < 2) return damaged(1, "is beyond the end of the file, which has been truncated");
   if (pages() > file_size / page_size_ + kPagesNotWritten) return damaged(0, "claims more pages than the file has");
+  return {};
+}
+
+base::Result<> PageReader::verify(const RowCheck& check_row, const RowVisit& visit_row) {
+  ETCDPP_TRY(verify_outline());
+  ETCDPP_TRY(verify_metas());
   return Verifier(*this, check_row, visit_row).run();
+}
+
+base::Result<std::optional<PageReader::Place>> PageReader::verify_slice(const Place& from, std::uint64_t pages, const RowCheck& check_row) {
+  ETCDPP_TRY(verify_outline());
+  const RowVisit no_visit;
+  return Verifier(*this, check_row, no_visit).run_slice(from, std::max<std::uint64_t>(pages, 1));
 }
 
 }  // namespace etcdpp::backend

@@ -31,6 +31,7 @@ namespace etcdpp::backend {
 class PageReader {
  public:
   static base::Result<std::unique_ptr<PageReader>> open(base::Env& env, const std::string& path);
+  static base::Result<std::unique_ptr<PageReader>> open(std::unique_ptr<base::File> file);
   /// Opens the commit before the newest one. Returns kNotADatabase unless both meta pages are valid.
   static base::Result<std::unique_ptr<PageReader>> open_earlier(base::Env& env, const std::string& path);
 
@@ -53,6 +54,16 @@ class PageReader {
   /// be found after that.
   using RowVisit = std::function<void(std::string_view tree, std::uint64_t page, base::BytesView key, base::BytesView stored)>;
   base::Result<> verify(const RowCheck& check_row = {}, const RowVisit& visit_row = {});
+
+  /// A position among the rows of all named trees. The empty one is their beginning.
+  struct Place {
+    base::Bytes tree{};
+    base::Bytes key{};
+  };
+  /// Verifies about `pages` pages from `from` on, and returns where the next slice begins, or nothing at the end. The
+  /// file may be written meanwhile, if a read transaction that began before open() keeps the pages. Only verify() can
+  /// check the numbers of rows and pages of a large tree, and that no page is lost.
+  base::Result<std::optional<Place>> verify_slice(const Place& from, std::uint64_t pages, const RowCheck& check_row);
 
   /// Passes the rows of a named tree with key ≥ `first` to `visit`, in order, with their stored bytes.
   using Visitor = std::function<base::Result<>(base::BytesView key, base::BytesView stored)>;
@@ -85,6 +96,8 @@ class PageReader {
   /// Chooses the newest valid meta page.
   base::Result<> read_metas();
   std::array<std::optional<Meta>, 2> find_metas();
+  /// Whether there are two meta pages, and the file has about the size that they say.
+  base::Result<> verify_outline();
   base::Result<> verify_metas();
   std::optional<Meta> read_meta(std::uint64_t offset);
   static Tree parse_tree(const char* bytes);
