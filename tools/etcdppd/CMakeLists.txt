@@ -8,3 +8,9 @@ etcdpp_add_tool(etcdppd
 if(mimalloc_FOUND AND NOT ETCDPP_SANITIZE)
   target_link_libraries(etcdppd PRIVATE mimalloc)
 endif()
+
+if(ETCDPP_FAILPOINTS)
+  target_sources(etcdppd PRIVATE failpoint_port.cc)
+endif()
+etcdpp_add_test(failpoint_port_test SOURCES failpoint_port.cc failpoint_port_test.cc DEPS etcdpp::base etcdpp::net)
+target_compile_definitions(failpoint_port_test PRIVATE ETCDPP_FAILPOINTS=1)

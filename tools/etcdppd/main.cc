@@ -27,6 +27,9 @@
 #include <etcdpp/server/service_manager.h>
 
 #include "subcommand.h"
+#ifdef ETCDPP_FAILPOINTS
+#include "failpoint_port.h"
+#endif
 
 extern char** environ;  // NOLINT: POSIX declares it nowhere
 
@@ -132,6 +135,15 @@ int main(int argc, char** argv) {
   fault_logger = logger->get();
   backend::install_map_fault_handler(
       {.tell = [](std::string_view what) { fault_logger->fatal("database cannot be used any more", {{"error", what}}); }});
+
+#ifdef ETCDPP_FAILPOINTS
+  const char* const address = std::getenv("GOFAIL_HTTP");
+  const auto failpoints = address && *address ? FailpointPort::open(address) : base::Result<std::unique_ptr<FailpointPort>>();
+  if (!failpoints) {
+    (*logger)->error("cannot listen at GOFAIL_HTTP", {{"error", failpoints.error().message()}});
+    return 1;
+  }
+#endif
 
   const config::Config& config = command.config;
   if (const auto checked = server::check_for_misplaced_data(config, former_data_dir(**logger), base::posix_env()); !checked) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <etcdpp/backend/backend.h>
+#include <etcdpp/base/failpoint.h>
 
 #include "commit_room.h"
 #include "defragmentation.h"
@@ -118,13 +119,17 @@ base::Result<Commit> CommitLoop::write(const WriteBuffer* buffer, bool with_dele
   const std::shared_ptr<const Database> database = backend_.database();
   const std::uint64_t growth = buffer ? room_for_commit(buffer->bytes()) : kDeletionSlack;
   ETCDPP_TRY(reserve(database->environment(), growth));
+  ETCDPP_FAILPOINT("beforeStartDBTxn");
   ETCDPP_ASSIGN(WriteTransaction transaction, WriteTransaction::begin(database->environment()));
+  ETCDPP_FAILPOINT("afterStartDBTxn");
 
   const Commit last = backend_.last_commit();
   Commit commit{.consistent_index = last.consistent_index, .term = last.term};
   if (buffer) {
     ETCDPP_TRY(write_rows(transaction, *buffer));
+    ETCDPP_FAILPOINT("commitBeforePreCommitHook");
     ETCDPP_TRY(write_small_buckets(transaction, *buffer));
+    ETCDPP_FAILPOINT("commitAfterPreCommitHook");
     commit.rows = buffer->rows();
     commit.consistent_index = std::max(commit.consistent_index, buffer->applied_index());
     if (buffer->applied_term() > 0) commit.term = buffer->applied_term();
@@ -135,9 +140,12 @@ base::Result<Commit> CommitLoop::write(const WriteBuffer* buffer, bool with_dele
     const Options& options = backend_.options();
     ETCDPP_ASSIGN(const ReadTransaction committed, database->begin_read());
     DeletionSlice slice(transaction, committed, clock_, options.deletion_rows, clock_.now() + options.deletion_time);
+    ETCDPP_FAILPOINT("compactAfterAcquiredBatchTxLock");
     done = deletions_->delete_some(slice);
     if (done) done = slice.carry_out();
+    ETCDPP_FAILPOINT("compactBeforeCommitBatch");
     if (done) done = transaction.commit();
+    ETCDPP_FAILPOINT("compactAfterCommitBatch");
     if (done) {
       commit.deleted_rows = slice.marked().size();
       if (copy_) copy_->deleted(slice.marked());
@@ -148,7 +156,9 @@ base::Result<Commit> CommitLoop::write(const WriteBuffer* buffer, bool with_dele
       deletions_->deletions_aborted();
     }
   } else {
+    ETCDPP_FAILPOINT("beforeCommit");
     done = transaction.commit();
+    ETCDPP_FAILPOINT("afterCommit");
   }
   // Readers may hold the free pages, so that LMDB extends the file itself. It reports a short write as EIO. The next
   // attempt writes all pages anew.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <etcdpp/base/failpoint.h>
 #include <etcdpp/mvcc/errc.h>
 #include <etcdpp/mvcc/key_value.h>
 #include <etcdpp/mvcc/revision.h>
@@ -108,7 +109,9 @@ base::Result<> Compaction::delete_some(backend::DeletionBatch& batch) {
     if (batch.exhausted()) return {};
     ETCDPP_ASSIGN(there, batch.next());
   }
+  ETCDPP_FAILPOINT("compactBeforeSetFinishedCompact");
   batch.put(backend::Bucket::kMeta, kFinishedCompactRevKey, RowKeyBytes({revision, 0}, false));
+  ETCDPP_FAILPOINT("compactAfterSetFinishedCompact");
   pass_.complete = true;
   return {};
 }

@@ -4,6 +4,8 @@
 #include <unordered_set>
 #include <utility>
 
+#include <etcdpp/base/failpoint.h>
+
 #include "call/leader_watch.h"
 #include "watch_response.h"
 
@@ -196,6 +198,7 @@ class WatchStream final : public net::GrpcStream, private mvcc::WatchSink {
     const std::size_t bytes = response.size();
     // A response ends with a whole revision, so it may be longer than the room that it was made for.
     if (bytes > kLeastShare && !long_response_ && bytes > thread_.share(unsent_)) long_response_ = service_.long_responses_.take_up_to(bytes);
+    ETCDPP_FAILPOINT("beforeSendWatchResponse");
     call_.send_message(std::move(response.head), std::move(response.tail));
     note_unsent();
   }

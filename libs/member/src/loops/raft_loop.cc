@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <etcdpp/base/bytes.h>
+#include <etcdpp/base/failpoint.h>
 #include <etcdpp/config/duration.h>
 #include <etcdpp/member/loops/contradiction.h>
 #include <etcdpp/raft/errc.h>
@@ -109,6 +110,8 @@ void RaftLoop::handle_ready(raft::Ready ready) {
   }
   for (const raft::Message& message : to_peers)
     if (message.type == raft::MessageType::kSnap) holds_.begin(message.to, message.snapshot->metadata.index);
+  if (ports_.member.is_leader()) ETCDPP_FAILPOINT("raftBeforeLeaderSend");
+  if (!ports_.member.is_leader()) ETCDPP_FAILPOINT("raftBeforeFollowerSend");
   if (!to_peers.empty()) ports_.peers.send(std::move(to_peers));
   if (append) {
     if (append->term != 0) ports_.member.term.store(append->term, std::memory_order_release);
@@ -127,6 +130,7 @@ void RaftLoop::handle_ready(raft::Ready ready) {
     if (commit != 0) ports_.member.committed.store(commit, std::memory_order_release);
   }
   if (apply) apply_->commit(std::move(*apply));
+  ETCDPP_FAILPOINT("raftBeforeAdvance");
 }
 
 void RaftLoop::soft_state_changed(const raft::SoftState& state) {

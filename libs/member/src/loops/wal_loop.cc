@@ -120,6 +120,7 @@ base::Result<bool> WalLoop::install(raft::Message& message) {
   const base::Result<> ready = snapshots_.before_marker(metadata);
   if (!ready && base::is_no_space(ready.error())) return false;
   ETCDPP_TRY(ready);
+  ETCDPP_FAILPOINT("raftBeforeWALSaveSnaphot");
   ETCDPP_TRY(log_->append_snapshot({metadata.index, metadata.term, metadata.conf_state}));
   ETCDPP_TRY(log_->append({message.term, message.vote, message.commit}, {}));
   ETCDPP_TRY(log_->append({}, message.entries));
@@ -128,6 +129,7 @@ base::Result<bool> WalLoop::install(raft::Message& message) {
   snapshot_waits_.store(false, std::memory_order_release);
   ETCDPP_TRY(snapshots_.after_marker());
   ETCDPP_TRY(log_->release_to(metadata.index));
+  ETCDPP_FAILPOINT("raftAfterWALRelease");
   return true;
 }
 

@@ -146,11 +146,14 @@ base::Result<> SnapshotInstaller::before_marker(const raft::SnapshotMetadata& me
   // A periodic snapshot that is under way ends here, too.
   ports_.committer.pause();
   ETCDPP_FAILPOINT("installationBeforeSnapFile");
+  ETCDPP_FAILPOINT("raftBeforeSaveSnap");
   return wal::write_snapshot_file(ports_.env, ports_.config.snap_dir(), {.data = store_document(next->membership), .metadata = metadata});
 }
 
 base::Result<> SnapshotInstaller::after_marker() {
   ETCDPP_FAILPOINT("installationAfterMarker");
+  ETCDPP_FAILPOINT("raftAfterSaveSnap");
+  ETCDPP_FAILPOINT("applyBeforeOpenSnapshot");
   Offer installed;
   {
     const std::lock_guard lock(mutex_);
@@ -159,8 +162,11 @@ base::Result<> SnapshotInstaller::after_marker() {
   const std::shared_ptr<backend::Backend> old = ports_.present.backend();
   ETCDPP_TRY(installed.next->backend->replace(*old));
   ETCDPP_FAILPOINT("installationAfterRename");
+  ETCDPP_FAILPOINT("applyAfterOpenSnapshot");
   ports_.logger.info("applySnapshot: opened snapshot backend", {{"snapshot-index", installed.next->opened_index()}});
+  ETCDPP_FAILPOINT("raftBeforeApplySnap");
   ports_.install(std::move(installed.next));
+  ETCDPP_FAILPOINT("raftAfterApplySnap");
   return {};
 }
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <etcdpp/base/failpoint.h>
 #include <etcdpp/config/duration.h>
 #include <etcdpp/state/errc.h>
 
@@ -15,6 +16,7 @@ namespace etcdpp::server {
 
 void Publisher::publish_attributes() {
   if (ports_.member.published || std::exchange(publishing_, true)) return;
+  ETCDPP_FAILPOINT("beforePublishing");
   membershippb::ClusterMemberAttrSetRequest request;
   request.set_member_id(ports_.member.member_id);
   request.mutable_member_attributes()->set_name(ports_.config.name);
