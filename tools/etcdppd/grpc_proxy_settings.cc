@@ -61,6 +61,12 @@ base::Result<> check_proxy_flags(const config::Flags& flags) {
   return {};
 }
 
+base::Result<config::TlsFiles> self_signed_files_of_proxy(const config::Flags& flags, base::Logger& logger) {
+  const auto years = static_cast<std::uint64_t>(std::max<std::int64_t>(flags.integer("self-signed-cert-validity"), 0));
+  return server::self_signed_files(base::posix_env(), flags.text("data-dir") + "/fixtures/proxy",
+                                   {{"https", flags.text("listen-addr"), ""}}, years, logger);
+}
+
 base::Result<std::shared_ptr<net::Tls>> load_listen_tls(const config::Flags& flags, base::Logger& logger) {
   net::TlsSettings settings;
   settings.certificate = file_of(flags, "cert-file");
@@ -75,11 +81,7 @@ base::Result<std::shared_ptr<net::Tls>> load_listen_tls(const config::Flags& fla
   }
   if (!names_files(settings)) {
     if (!flags.boolean("auto-tls")) return std::shared_ptr<net::Tls>();
-    const auto years =
-        static_cast<std::uint64_t>(std::max<std::int64_t>(flags.integer("self-signed-cert-validity"), 0));
-    ETCDPP_ASSIGN(const config::TlsFiles files,
-                  server::self_signed_files(base::posix_env(), flags.text("data-dir") + "/fixtures/proxy",
-                                            {{"https", flags.text("listen-addr"), ""}}, years, logger));
+    ETCDPP_ASSIGN(const config::TlsFiles files, self_signed_files_of_proxy(flags, logger));
     settings.certificate = {files.cert_file, "--auto-tls"};
     settings.key = {files.key_file, "--auto-tls"};
   }
@@ -177,6 +179,10 @@ base::Result<ProxySettings> ProxySettings::read(const config::Flags& flags, base
   ProxySettings settings;
   ETCDPP_TRY(subcommands::listen_url("--listen-addr", flags.text("listen-addr"), false));
   ETCDPP_ASSIGN(settings.listen_tls, load_listen_tls(flags, logger));
+  if (settings.listen_tls && settings.listen_tls->settings().certificate.flag == "--auto-tls") {
+    // A renewal that fails gives a warning itself.
+    settings.renew_certificate = [flags, &logger] { static_cast<void>(self_signed_files_of_proxy(flags, logger)); };
+  }
   const bool tls = settings.listen_tls != nullptr;
   ETCDPP_ASSIGN(settings.listen_url, subcommands::listen_url("--listen-addr", flags.text("listen-addr"), tls));
   if (!flags.text("metrics-addr").empty()) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,7 +21,8 @@ std::vector<config::FlagSpec> grpc_proxy_flags();
 struct ProxySettings {
   proxy::Options proxy;
   net::Limits limits;
-  std::shared_ptr<net::Tls> listen_tls;  ///< null without TLS for clients
+  std::shared_ptr<net::Tls> listen_tls;     ///< null without TLS for clients
+  std::function<void()> renew_certificate;  ///< empty unless --auto-tls has made it; call it every few minutes
   std::string listen_url;
   std::optional<std::string> metrics_url;
 

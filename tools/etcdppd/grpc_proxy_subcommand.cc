@@ -1,9 +1,12 @@
 #include <algorithm>
+#include <condition_variable>
 #include <cstdint>
 #include <future>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -23,6 +26,14 @@ namespace {
 
 /// How long calls may go on after the signal. Streams never end by themselves.
 constexpr base::Duration kProxyGrace = std::chrono::seconds(1);
+
+void renew_until_stopped(const std::stop_token& stop, const std::function<void()>& renew) {
+  constexpr std::chrono::seconds kInterval{30};
+  std::mutex mutex;
+  std::condition_variable_any never;
+  std::unique_lock lock(mutex);
+  while (!never.wait_for(lock, stop, kInterval, [&stop] { return stop.stop_requested(); })) renew();
+}
 
 class RunningProxy final : public Running {
  public:
@@ -64,6 +75,7 @@ class RunningProxy final : public Running {
     if (settings.metrics_url) ETCDPP_TRY(listen(*settings.metrics_url, nullptr));
     threads_.start();
     started_ = true;
+    if (settings.renew_certificate) renewals_ = std::jthread(renew_until_stopped, settings.renew_certificate);
     for (const auto& listener : listeners_) listener->start();
     logger.info("started gRPC proxy", {{"address", listeners_[0]->address()}, {"endpoints", settings.proxy.endpoints}});
     return {};
@@ -92,6 +104,7 @@ class RunningProxy final : public Running {
   proxy::Proxy proxy_;
   std::vector<std::unique_ptr<net::Listener>> listeners_;
   bool started_ = false;
+  std::jthread renewals_;
 };
 
 base::Result<std::unique_ptr<Running>> start_grpc_proxy(const config::Flags& flags, const base::Clock& clock,

@@ -73,9 +73,17 @@ class Parser {
     log(LogLevel::kInfo, "Running: ", {{"args", without_passwords(args)}});
   }
 
+  void warn_of_idle_settings() {
+    for (const IdleSetting& idle : idle_) {
+      log(LogLevel::kWarn, "a setting has no effect", {{"setting", idle.name}, {"reason", idle.reason}});
+    }
+  }
+
   bool refused(const std::string& why) {
     result_.exit_code = 1;
     running_line();
+    // The missing setting may be one that the configuration file hides.
+    warn_of_idle_settings();
     log(LogLevel::kWarn, "failed to verify flags", {{"error", why}});
     if (has_prefix(why, "--advertise-client-urls is required")) {
       log(LogLevel::kWarn, "advertise client URLs are not set", {{"error", why}});
@@ -333,9 +341,7 @@ class Parser {
     }
     running_line();
     std::ranges::move(idle_settings(config, given_), std::back_inserter(idle_));
-    for (const IdleSetting& idle : idle_) {
-      log(LogLevel::kWarn, "a setting has no effect", {{"setting", idle.name}, {"reason", idle.reason}});
-    }
+    warn_of_idle_settings();
     if (config.data_dir.empty()) {
       log(LogLevel::kWarn, "'data-dir' was empty; using default", {{"data-dir", config.effective_data_dir()}});
     }

@@ -4,7 +4,9 @@
 #include <string>
 
 #include <etcdpp/base/temporary.h>
+#include <etcdpp/config/errc.h>
 #include <etcdpp/config/write_advice.h>
+#include <etcdpp/net/errc.h>
 
 namespace etcdpp::server {
 namespace {
@@ -53,9 +55,23 @@ std::string advice_for_directory(const base::Error& error, const config::Config&
   return (of_log ? " (--wal-dir)" : " (--data-dir)") + advice;
 }
 
+std::string advice_for_members(const config::Config& config) {
+  std::string own;
+  for (const config::Url& url : config.initial_advertise_peer_urls) {
+    own += (own.empty() ? "" : ",") + config.name + "=" + url.text();
+  }
+  return "; --initial-cluster must list each member as NAME=URL, with URLs of its own. By --name and "
+         "--initial-advertise-peer-urls, this one is " +
+         own;
+}
+
 }  // namespace
 
 base::Error with_next_step(base::Error error, const config::Config& config, base::Env& env) {
+  if (error.code == config::Errc::kInvalidInitialCluster) error.context += advice_for_members(config);
+  if (error.code == net::Errc::kBadTlsFile && !error.context.contains("; ")) {
+    error.context += "; put the right PEM file there, or correct the flag";
+  }
   // An error that begins with a flag has its advice.
   if (error.code.category() != std::generic_category() || error.context.starts_with("--")) return error;
   const std::optional<std::string> for_port = advice_for_port(error, config);

@@ -6,8 +6,8 @@
 
 namespace etcdpp::server {
 
-/// Adds the setting and the next step to an error of the system that has ended a start: a port that cannot be bound, or
-/// a directory that cannot be written. Other errors have both already, and stay as they are.
+/// Adds the setting and the next step to an error that has ended a start: about a port, a directory that cannot be
+/// written, a TLS file, or the list of members. Other errors have both already, and stay as they are.
 base::Error with_next_step(base::Error error, const config::Config& config, base::Env& env);
 
 }  // namespace etcdpp::server

@@ -90,6 +90,16 @@ def ports_and_places():
             "no cluster", cluster.start("m1", {"--initial-cluster-state": "existing"}), "--initial-cluster-state=new"
         )
 
+        member = cluster.start("m1", {"--name": "typo"})
+        refusal("a name that is not listed", member, f"this one is typo={cluster.peer_url('m1')}")
+        files = {"--listen-metrics-urls": url, "--cert-file": cluster.folder, "--key-file": cluster.folder}
+        refusal("no PEM file", cluster.start("m1", files), "--cert-file", "correct the flag")
+        with open(f"{cluster.folder}/settings.yml", "w") as settings:
+            settings.write(f"election-timeout: 1\ndata-dir: {cluster.directory('m1')}\n")
+        member = cluster.start("m1", {"--config-file": settings.name, "--election-timeout": "2000"})
+        hidden = '"setting":"--election-timeout"'
+        check("a refusal names what the file hides", not member.await_ready() and hidden in member.log(), member.log())
+
         audit = {"--audit-log": f"{cluster.folder}/no such/audit.log"}
         paste(refusal("a missing directory", cluster.start("m1", audit), "--audit-log"), "install")
         check("it starts after the printed command", cluster.start("m1", audit).await_ready())

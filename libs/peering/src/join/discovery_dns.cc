@@ -33,7 +33,7 @@ base::Result<DiscoveredCluster> discover_by_dns(const config::Config& config, ba
       logger.info("got bootstrap from DNS", {{"service", service}, {"member", member}, {"target", target}});
     }
   }
-  if (cluster.empty()) return base::Error(Errc::kBadDataDirectory, "error setting up initial cluster: " + errors);
+  if (cluster.empty()) return base::Error(Errc::kBadDataDirectory, "error setting up initial cluster: " + errors + "; correct --discovery-srv, or add the SRV records of the members");
   if (!has_self)
     return base::Error(Errc::kBadDataDirectory, fmt::format("error setting up initial cluster: cannot find local etcd member \"{}\" in SRV records; one of the records must resolve to "
                                                             "--initial-advertise-peer-urls", config.name));

@@ -55,11 +55,11 @@ class Registry {
   base::Result<std::size_t> size() {
     ETCDPP_ASSIGN(const auto answer, ask("/v3/kv/range", {{"key", encoded(prefix_ + "/_config/size")}}));
     const auto rows = answer.find("kvs");
-    if (rows == answer.end() || rows->empty()) return refused("size key not found");
+    if (rows == answer.end() || rows->empty()) return without_size("size key not found");
     const std::string text = decoded(rows->front(), "value");
     std::size_t size = 0;
     const auto [behind, failed] = std::from_chars(text.data(), text.data() + text.size(), size);
-    if (failed != std::errc() || behind != text.data() + text.size() || size == 0) return refused("size key is bad");
+    if (failed != std::errc() || behind != text.data() + text.size() || size == 0) return without_size("size key is bad");
     return size;
   }
 
@@ -79,6 +79,11 @@ class Registry {
   base::Result<> take_seat(const Seat& seat) {
     ETCDPP_TRY(ask("/v3/kv/put", {{"key", encoded(prefix_ + "/members/" + seat.id)}, {"value", encoded(seat.members)}}));
     return {};
+  }
+
+  base::Error without_size(std::string_view why) const {
+    return base::Error(Errc::kCannotJoin, fmt::format("failed to join discovery cluster (discovery: {}); correct --discovery-token, or put the number of members "
+                                                      "into the key {}/_config/size of the registry", why, prefix_));
   }
 
   static base::Error refused(const std::string& why) {
