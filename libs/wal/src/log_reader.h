@@ -58,6 +58,13 @@ class LogReader {
   /// Returns false if the log ends without damage.
   base::Result<bool> next(Item& item);
 
+  /// Skips damage: goes on at the frame of a seal in the same segment, which tells the running checksum.
+  void go_on_at(std::uint64_t offset) {
+    offset_ = offset;
+    crc_ = 0;
+    damage_.reset();
+  }
+
   /// The end of the last valid record in the segment that was read last, and the running checksum at that position.
   std::uint64_t last_valid_offset() const { return offset_; }
   std::uint32_t crc() const { return crc_; }
