@@ -26,9 +26,10 @@ ROOMS = {
     "backend": {"base"},
     "mvcc": {"base", "backend"},
     "exchange": {"base", "backend", "bolt", "mvcc"},
+    "repair": {"base", "raft", "wal", "backend"},
     "kubernetes": {"base", "proto"},
-    "inspect": {"base", "raft", "proto", "wal", "bolt", "backend", "mvcc", "exchange", "kubernetes", "auth"},
-    "recovery": {"base", "config", "raft", "proto", "wal", "bolt", "backend", "mvcc", "exchange", "inspect", "state"},
+    "inspect": {"base", "raft", "proto", "wal", "bolt", "backend", "mvcc", "exchange", "repair", "kubernetes", "auth"},
+    "recovery": {"base", "config", "raft", "proto", "wal", "bolt", "backend", "mvcc", "exchange", "repair", "inspect", "state"},
     "compat": {"base", "wal", "inspect"},
     "lease": {"base"},
     "auth": {"base"},
@@ -51,7 +52,7 @@ ROOMS = {
 }
 # The layers of the server. Each may include what the one before it may, and that one. Nothing up to member has a socket.
 ROOMS["state"] = {"base", "config", "raft", "proto", "wal", "bolt", "backend", "mvcc", "exchange", "lease", "auth", "credentials", "metrics", "query"}
-ROOMS["datadir"] = ROOMS["state"] | {"state"}
+ROOMS["datadir"] = ROOMS["state"] | {"state", "repair"}
 ROOMS["member"] = ROOMS["datadir"] | {"datadir"}
 ROOMS["peering"] = ROOMS["member"] | {"member", "net", "transport", "member_tls"}
 ROOMS["api"] = ROOMS["peering"] | {"peering", "audit", "credentials"}
@@ -72,7 +73,7 @@ FOREIGN = {
                  ("libs/proto", "libs/audit/src", "libs/auth", "libs/wal/src", "libs/inspect/src", "libs/gateway/src", "libs/proxy/src", "libs/client", "tools", "tests", "bench",
                   "libs/recovery/src", "libs/query", "libs/state", "libs/datadir/src", "libs/member", "libs/peering", "libs/api", "libs/server/src")),
     "a JSON library": (r"nlohmann/", ("libs/inspect/src", "libs/config/src", "libs/kubernetes/src", "libs/console/src", "tools", "tests", "bench",
-                                      "libs/credentials/src", "libs/proxy/src", "libs/state/src", "libs/peering/src", "libs/api/src")),
+                                      "libs/credentials/src", "libs/proxy/src", "libs/repair/src", "libs/state/src", "libs/peering/src", "libs/api/src")),
     "CLI11": (r"CLI/", ("tools", "tests", "bench")),
     "libyaml": (r"yaml\.h", ("libs/config/src", "tests")),
 }

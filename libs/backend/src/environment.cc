@@ -86,6 +86,8 @@ base::Result<std::unique_ptr<Environment>> Environment::open(const std::string& 
     }
     std::unique_ptr<Environment> environment(new Environment(path, env, keep_alive));
     if (rc != 0) return environment->error(rc, "open");
+    // LMDB leaves this descriptor open for the next program.
+    if (int file = -1; mdb_env_get_fd(env, &file) == 0) ::fcntl(file, F_SETFD, FD_CLOEXEC);
     // The slots of readers that belonged to a process which has died would keep freed pages for ever.
     int dead = 0;
     if (rc = mdb_reader_check(env, &dead); rc != 0) return environment->error(rc, "check of the reader table");

@@ -15,11 +15,10 @@ std::string message_of(Errc code) {
     case Errc::kOtherMember: return "database belongs to another member or cluster; check --data-dir";
     case Errc::kEtcdDatabase:
       return "data directory contains a database of etcd that does not belong to a database of etcdpp there; move one of the two away";
-    case Errc::kNotADatabase: return "file is not a database of etcdpp; move it away or choose another --data-dir";
-    case Errc::kDamaged:
-      return "database is damaged; move its directory away and rejoin the cluster, or restore a snapshot";
+    case Errc::kNotADatabase: return "file is not a database of etcdpp";
+    case Errc::kDamaged: return "database is damaged";
     case Errc::kNoSpace: return "no space for the database; free disk space or raise its limit";
-    case Errc::kCorrupt: return "database is corrupt; inspect it with mvccdump verify, then rejoin the cluster or restore a snapshot";
+    case Errc::kCorrupt: return "database is corrupt; inspect it with mvccdump verify";
     case Errc::kTooManyReaders: return "too many read transactions at the same time";
     case Errc::kCancelled: return "defragmentation was cancelled";
     case Errc::kReplaced: return "database was replaced by that of a received snapshot";

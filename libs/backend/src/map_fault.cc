@@ -80,7 +80,7 @@ void patience_is_over(int) {
 
 [[noreturn]] void stop(const char* advice_about) {
   line << "; the member stops. Check the file with `mvccdump verify ";
-  line.quoted(advice_about) << "`, and check the disk. Then rejoin the cluster or restore a snapshot";
+  line.quoted(advice_about) << "`, and check the disk. The next start repairs the member, or says what to do";
   if (handler.tell) {
     ::signal(SIGALRM, patience_is_over);
     ::alarm(kPatienceSeconds);

@@ -265,7 +265,7 @@ TEST_CASE("row parts: a part that is gone is found at the start, named by a file
   CHECK_FALSE(found[lost]);
 }
 
-TEST_CASE("row parts: a file of format 1, whose large rows stand in one piece, is read, and grows in format 2") {
+TEST_CASE("row parts: a file of format 1, whose large rows stand in one piece, is read, and grows in the present format") {
   TestDirectory directory;
   std::map<std::string, std::string> rows;
   {

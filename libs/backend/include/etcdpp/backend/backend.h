@@ -27,7 +27,7 @@
 namespace etcdpp::backend {
 
 /// The newest format of the file that this code reads and writes (docs/formats/database.md).
-inline constexpr std::uint64_t kFormatVersion = 2;
+inline constexpr std::uint64_t kFormatVersion = 3;
 
 class Backend;
 class Defragmentation;

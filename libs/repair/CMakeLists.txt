@@ -1,0 +1,4 @@
+etcdpp_add_library(repair
+  SOURCES src/decision.cc src/errc.cc src/examine.cc src/promises.cc src/promises_codec.cc src/set_aside.cc
+  DEPS etcdpp::base etcdpp::raft etcdpp::wal
+  PRIVATE_DEPS etcdpp::backend nlohmann_json::nlohmann_json)

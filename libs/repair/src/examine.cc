@@ -1,0 +1,202 @@
+#include <etcdpp/repair/examine.h>
+
+#include <algorithm>
+
+#include <etcdpp/backend/database_file.h>
+#include <etcdpp/backend/errc.h>
+#include <etcdpp/repair/errc.h>
+#include <etcdpp/wal/layout.h>
+#include <etcdpp/wal/remains.h>
+#include <etcdpp/wal/wal.h>
+
+namespace etcdpp::repair {
+
+namespace {
+
+using Kind = Finding::Kind;
+
+/// Programs that open an older database do not know the promises, and leave them stale.
+constexpr std::uint64_t kFirstFormatWithPromises = 3;
+
+/// What the pages of the database tell without being verified.
+struct DatabaseGlimpse {
+  bool exists = false;
+  bool unreadable = false;
+  std::uint64_t bytes = 0;
+  backend::DatabaseFile::Identity identity{};
+  raft::Index index = 0;
+  raft::Term term = 0;
+};
+
+base::Result<> read_glimpse(base::Env& env, const std::string& path, DatabaseGlimpse& glimpse) {
+  ETCDPP_ASSIGN(const auto raw, env.open(path, base::OpenMode::kReadOnly));
+  ETCDPP_ASSIGN(glimpse.bytes, raw->size());
+  ETCDPP_ASSIGN(const auto file, backend::DatabaseFile::open(env, path));
+  ETCDPP_ASSIGN(glimpse.identity, file->identity());
+  return file->scan_bucket(backend::Bucket::kMeta, [&](const backend::DatabaseFile::FileRow& row) -> base::Result<> {
+    if (!row.intact) return base::Error(backend::Errc::kDamaged, path);
+    if (row.value.size() != sizeof(std::uint64_t)) return {};
+    if (row.key == backend::meta_key::kConsistentIndex) glimpse.index = base::get_be64(row.value.data());
+    if (row.key == backend::meta_key::kTerm) glimpse.term = base::get_be64(row.value.data());
+    return {};
+  });
+}
+
+base::Result<DatabaseGlimpse> glimpse_database(base::Env& env, const std::string& data_dir) {
+  const std::string path = backend::database_path(data_dir);
+  DatabaseGlimpse glimpse{.exists = env.exists(path)};
+  if (!glimpse.exists) return glimpse;
+  const base::Result<> read = read_glimpse(env, path, glimpse);
+  if (read) return glimpse;
+  if (const std::error_code code = read.error().code;
+      code != std::errc::io_error && code.category() != make_error_code(backend::Errc::kDamaged).category())
+    return read.error();
+  glimpse.unreadable = true;
+  return glimpse;
+}
+
+class Examiner {
+ public:
+  Examiner(base::Env& env, const Setting& setting, Kind finding)
+      : env_(env),
+        setting_(setting),
+        finding_(finding),
+        wal_dir_(setting.wal_dir.empty() ? wal::wal_directory(setting.data_dir) : setting.wal_dir) {}
+
+  base::Result<Examination> run() {
+    ETCDPP_TRY(read_files());
+    Facts facts{.mode = setting_.mode,
+                .obstacle = obstacle(),
+                .requested = finding_ == Kind::kRequested,
+                .diverged = env_.exists(wal::member_directory(setting_.data_dir) + "/DIVERGED"),
+                .restored = was_restored(env_, setting_.data_dir)};
+    judge_log(facts);
+    facts.database_damaged = finding_ == Kind::kDatabase || database_.unreadable ||
+                             (!database_.exists && facts.log_damaged) ||
+                             (finding_ == Kind::kUnclear && !facts.log_damaged && lacks_entries_after(database_.index));
+    Promises promises = stored_.value_or(Promises{.wal_dir = setting_.wal_dir});
+    if (!stored_) {
+      promises.member_id = log_ && log_->owner ? log_->owner->node_id : database_.identity.member_id.value_or(0);
+      promises.cluster_id = log_ && log_->owner ? log_->owner->cluster_id : database_.identity.cluster_id.value_or(0);
+    }
+    if (log_ && log_->hard_state.term >= promises.term && !promises.exceed(log_->hard_state)) {
+      promises.term = log_->hard_state.term;
+      promises.vote = log_->hard_state.vote;
+    }
+    facts.floor = promises.floor;
+    facts.log_has_history = promises.log_has_history && !facts.log_damaged && facts.database_damaged &&
+                            wal::find_start(env_, wal_dir_, 0).has_value();
+    count_voters(promises, facts);
+    facts.refilled_recently = is_recent(promises.tally(Method::kRefill));
+    facts.replayed_recently = is_recent(promises.tally(Method::kReplay));
+    facts.rewrote_recently = is_recent(promises.tally(Method::kRewriteLog));
+    measure_room(facts);
+    return Examination{facts, std::move(promises)};
+  }
+
+ private:
+  base::Result<> read_files() {
+    auto stored = read_promises(env_, setting_.data_dir);
+    if (!stored && stored.error().code != Errc::kFloorLost) return stored.error();
+    if (!stored) finding_ = Kind::kRolledBack;
+    stored_ = stored.value_or(std::nullopt);
+    ETCDPP_ASSIGN(database_, glimpse_database(env_, setting_.data_dir));
+    stale_ = database_.identity.format_version.value_or(kFirstFormatWithPromises) < kFirstFormatWithPromises;
+    if (!wal::exists(env_, wal_dir_)) return {};
+    const bool has_index = database_.index != 0 && !database_.unreadable && finding_ != Kind::kDatabase;
+    ETCDPP_ASSIGN(log_, wal::read_remains(env_, wal_dir_, has_index ? std::optional(database_.index) : std::nullopt));
+    return {};
+  }
+
+  Reason obstacle() const {
+    if (!log_ && log_may_be_elsewhere()) return Reason::kLogDirectoryAbsent;
+    std::vector<wal::Metadata> owners;
+    if (stored_) owners.push_back({stored_->member_id, stored_->cluster_id});
+    if (log_ && log_->owner) owners.push_back(*log_->owner);
+    if (const auto& ids = database_.identity; ids.member_id && ids.cluster_id)
+      owners.push_back({*ids.member_id, *ids.cluster_id});
+    if (std::ranges::adjacent_find(owners, std::ranges::not_equal_to()) != owners.end() ||
+        env_.exists(wal::snap_directory(setting_.data_dir) + "/db"))
+      return Reason::kForeignFiles;
+    return setting_.forced ? Reason::kForced : Reason::kNone;
+  }
+
+  /// A disk that is not mounted, and a flag that was forgotten, look like a lost log.
+  bool log_may_be_elsewhere() const {
+    if (stored_ && stored_->wal_dir != setting_.wal_dir) return true;
+    const std::vector<std::string> none;
+    if (!setting_.wal_dir.empty()) return env_.list(wal_dir_).value_or(none).empty();
+    const auto names = env_.list(wal::member_directory(setting_.data_dir)).value_or(none);
+    return std::ranges::find(names, "wal") != names.end() && !env_.list(wal_dir_);  // a link that leads nowhere
+  }
+
+  void judge_log(Facts& facts) const {
+    const bool trusts_promises = stored_ && !stale_ && finding_ != Kind::kRolledBack;
+    if (trusts_promises) facts.highest_term = std::max({stored_->term, database_.term, log_ ? log_->highest_term : 0});
+    if (!log_) {
+      facts.log_damaged = stored_ || database_.unreadable || database_.index != 0 || finding_ == Kind::kRolledBack;
+      return;
+    }
+    const raft::HardState& state = log_->hard_state;
+    const bool knows_state = log_->damage.empty() || !state.empty();
+    // A repair that was interrupted may have moved any of the segments.
+    const bool behind_promises = stored_ && (stored_->underway || log_->newest_segment < stored_->segment ||
+                                             (knows_state && stored_->exceed(state)));
+    const bool ends_early = log_->end && log_->end->second < std::max(database_.index, state.commit);
+    const bool lost_end = behind_promises || ends_early || finding_ == Kind::kRolledBack;
+    facts.log_damaged = lost_end || !log_->damage.empty() || finding_ == Kind::kLogRefused;
+    if (lost_end) return;
+    facts.end_of_log = log_->end;
+    facts.rest_is_intact = log_->rest.has_value();
+    // Without promises, a log whose end is intact is believed, as at any start.
+    if (!trusts_promises && log_->end && knows_state) facts.highest_term = std::max(log_->highest_term, database_.term);
+  }
+
+  bool lacks_entries_after(raft::Index index) const {
+    if (!log_) return false;
+    const auto start = wal::find_start(env_, wal_dir_, index);
+    return !start && start.error().code.category() == make_error_code(wal::Errc::kSnapshotNotFound).category();
+  }
+
+  void count_voters(const Promises& promises, Facts& facts) const {
+    facts.has_other_voters = promises.members.empty() && setting_.names_others;
+    for (const wal::MemberRecord& member : promises.members) {
+      if (!member.is_learner && member.id != promises.member_id) facts.has_other_voters = true;
+      if (member.is_learner && member.id == promises.member_id) return void(facts.has_other_voters = true);
+    }
+    facts.voters =
+        static_cast<std::size_t>(std::ranges::count(promises.members, false, &wal::MemberRecord::is_learner));
+  }
+
+  bool is_recent(const Promises::Tally& tally) const {
+    return tally.count != 0 && setting_.interval > base::Duration::zero() &&
+           std::chrono::milliseconds(setting_.now_milliseconds - tally.last_milliseconds) < setting_.interval;
+  }
+
+  void measure_room(Facts& facts) const {
+    const auto room_in = [&](const std::string& path) {
+      return env_.free_space(env_.exists(path) ? path : setting_.data_dir).value_or(0);
+    };
+    const std::uint64_t for_log = setting_.segment_size_bytes;
+    facts.room_for_log = room_in(wal_dir_) >= for_log;
+    facts.room_for_database =
+        room_in(wal::own_directory(setting_.data_dir)) >= database_.bytes + (setting_.wal_dir.empty() ? for_log : 0);
+  }
+
+  base::Env& env_;
+  const Setting& setting_;
+  Kind finding_;
+  const std::string wal_dir_;
+  std::optional<Promises> stored_;
+  bool stale_ = false;
+  DatabaseGlimpse database_;
+  std::optional<wal::Remains> log_;
+};
+
+}  // namespace
+
+base::Result<Examination> examine(base::Env& env, const Setting& setting, Finding::Kind finding) {
+  return Examiner(env, setting, finding).run();
+}
+
+}  // namespace etcdpp::repair
