@@ -85,6 +85,8 @@ class Witnesses {
 
   /// Why a whole log is no witness, or nothing.
   std::string objection(const MemberFiles& files) const {
+    if (files.refilling) return "its member was being refilled, and may have acknowledged more in its old log";
+    if (files.set_aside) return "a repair has set it aside, and its member may have acknowledged more since";
     if (files.history == MemberFiles::kBlank) return "it has no request, like that of a member on an empty volume";
     if (files.history != history_) return "no entry connects it with the log of " + members_[choice_.member].directory;
     if (files.log->may_be_cut)
@@ -111,6 +113,7 @@ class Witnesses {
   /// lacked acknowledged entries.
   void add_emptied_members(std::vector<std::string>& breaches) const {
     for (const MemberFiles& files : members_) {
+      if (files.repaired) continue;
       if (!files.log || (files.history != history_ && files.history != MemberFiles::kBlank)) continue;
       const raft::Term first = files.log->first_term;
       const auto is_earlier = [first](const Place& place) { return place.term < first; };

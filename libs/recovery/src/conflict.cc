@@ -107,7 +107,7 @@ Clause impossible_revision(const MemberFiles& a, const MemberFiles& b) {
 /// If one log of a member is a later state of another, it still shows the entries that it has overwritten since.
 Clause copies_went_apart(const MemberFiles& a, const MemberFiles& b) {
   if (!a.log || !b.log || a.log->member_id == 0 || a.log->member_id != b.log->member_id) return std::nullopt;
-  if (!a.log->damage.empty() || !b.log->damage.empty()) return std::nullopt;
+  if (!a.log->damage.empty() || !b.log->damage.empty() || a.repaired || b.repaired) return std::nullopt;
   for (const TermRun& run : a.log->runs) {
     const raft::Index index = run.first;
     const Place older{b.log->term_of(index), index};

@@ -12,6 +12,8 @@
 #include <etcdpp/inspect/log_rest.h>
 #include <etcdpp/recovery/apply_rest.h>
 #include <etcdpp/recovery/errc.h>
+#include <etcdpp/repair/errc.h>
+#include <etcdpp/repair/promises.h>
 #include <etcdpp/wal/has_entry.h>
 #include <etcdpp/wal/layout.h>
 
@@ -112,6 +114,9 @@ base::Result<ConvertedForEtcd> convert_for_etcd(base::Env& env, const std::strin
   const std::string from = backend::database_path(data_dir), theirs = wal::snap_directory(data_dir) + "/db";
   const std::string own = is_mount_point(wal::own_directory(data_dir)) ? from : wal::own_directory(data_dir);
   const std::string log = wal_dir.empty() ? wal::wal_directory(data_dir) : wal_dir;
+  // etcd knows no floor, so it would break the member's promises.
+  if (const auto promises = repair::read_promises(env, data_dir); repair::is_refilling(env, data_dir) || (promises && *promises && (*promises)->underway))
+    return base::Error(repair::Errc::kRefilling, data_dir + " is being refilled or repaired; let etcdppd run on it until it serves clients");
   if (!env.exists(from))
     return base::Error(Errc::kNoData, env.exists(theirs) ? data_dir + " is a data directory of etcd already" : "there is no database of etcdpp at " + from);
   ETCDPP_ASSIGN(const auto lock, lock_stopped_member(env, log));
@@ -135,6 +140,7 @@ base::Result<ConvertedForEtcd> convert_for_etcd(base::Env& env, const std::strin
   converted.shortfall = rest->shortfall(converted.consistent_index);
   // The log may have changed the version.
   ETCDPP_ASSIGN(converted.storage_version, version_in(env, dry_run ? from : theirs));
+  if (!dry_run && own == from) ETCDPP_TRY(repair::retire_promises(env, data_dir));
   if (!dry_run) ETCDPP_TRY(rename_aside(env, own, converted.kept));
   return converted;
 }

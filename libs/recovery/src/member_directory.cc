@@ -1,6 +1,7 @@
 #include <etcdpp/recovery/member_directory.h>
 
 #include <etcdpp/raft/conf_change_codec.h>
+#include <etcdpp/repair/promises.h>
 #include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/snapshot_file.h>
 #include <etcdpp/wal/wal.h>
@@ -108,6 +109,7 @@ base::Result<> MemberDirectory::finish() {
   // This closes the files, which are about to be renamed.
   database_.reset();
   ETCDPP_TRY(write_log());
+  if (options_.format == Format::kEtcdpp) ETCDPP_TRY(repair::mark_restored(options_.env, staging_->data_dir()));
   return staging_->publish();
 }
 

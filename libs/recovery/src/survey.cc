@@ -1,13 +1,17 @@
 #include <etcdpp/recovery/survey.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include <etcdpp/inspect/log/records.h>
 #include <etcdpp/recovery/errc.h>
 #include <etcdpp/recovery/lineage.h>
+#include <etcdpp/repair/promises.h>
+#include <etcdpp/repair/set_aside.h>
 #include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/wal.h>
 
+#include "conflict.h"
 #include "disputes.h"
 #include "log_facts_reader.h"
 #include "look_at.h"
@@ -61,6 +65,50 @@ std::vector<std::string> databases_in(base::Env& env, const std::string& directo
   return found;
 }
 
+void note_repairs(base::Env& env, MemberFiles& files) {
+  const auto promises = repair::read_promises(env, files.directory).value_or(std::nullopt);
+  files.refilling = repair::is_refilling(env, files.directory) || (promises && promises->underway);
+  files.set_aside = repair::read_report(env, files.directory).has_value();
+  files.repaired = files.set_aside || (promises ? promises->tally(repair::Method::kRefill).count + promises->tally(repair::Method::kRewriteLog).count != 0
+                                                : !repair::damaged_directories(env, files.directory).empty());
+}
+
+/// Otherwise, the member has everything that is of use in its old files.
+bool may_need_old_files(base::Env& env, const MemberFiles& files) {
+  const DatabaseFacts* database = files.newest_database();
+  return files.refilling || env.exists(wal::member_directory(files.directory) + "/REPLACING") || !files.log || !files.log->damage.empty() || !database ||
+         !database->state.damage.empty();
+}
+
+/// Files on another file system have stayed there.
+Places places_set_aside(base::Env& env, const std::string& data_dir, const std::string& directory) {
+  const std::string name = directory.substr(directory.rfind('/') + 1);
+  Places places = places_in_data_directory(env, directory);
+  places.log = repair::SetAside(env, data_dir, {}, name).log_directory();
+  if (const std::string database = wal::own_directory(data_dir) + "/" + name + "/data.lmdb"; env.exists(database)) places.databases.push_back(database);
+  return places;
+}
+
+/// The operator cannot leave these directories out, so those of another history are left out here.
+base::Result<> add_old_files(base::Env& env, std::size_t owner, const std::string& scratch, std::vector<MemberFiles>& members, base::ProgressBar& progress) {
+  const std::string data_dir = members[owner].directory;
+  const std::vector<std::string> directories = repair::damaged_directories(env, data_dir);
+  for (const std::string& directory : directories | std::views::reverse) {
+    if (std::ranges::count(members, directory, &MemberFiles::directory) != 0) continue;
+    const std::string copy = scratch + "/log-" + std::to_string(owner) + "-" + directory.substr(directory.rfind('/') + 1);
+    ETCDPP_ASSIGN(MemberFiles old, look_at(env, places_set_aside(env, data_dir, directory), Running::kAccept, copy, progress));
+    old.set_aside = old.repaired = true;
+    std::optional<std::string> why;
+    for (const MemberFiles& other : members) {
+      if (!why && has_ids(other) && has_ids(old)) why = conflict_of_ids(other, old);
+      if (!why) why = conflict_of_contents(other, old);
+    }
+    if (why) members[owner].unreadable.push_back("The files in " + directory + " are not used: " + *why + ".");
+    else if (old.log || !old.databases.empty() || !old.unreadable.empty()) members.push_back(std::move(old));
+  }
+  return {};
+}
+
 }  // namespace
 
 Places places_in_data_directory(base::Env& env, const std::string& directory) { return {directory, wal::wal_directory(directory), databases_in(env, directory)}; }
@@ -68,6 +116,7 @@ Places places_in_data_directory(base::Env& env, const std::string& directory) { 
 base::Result<MemberFiles> look_at(base::Env& env, const Places& places, Running running, const std::string& scratch, base::ProgressBar& progress) {
   MemberFiles files{.directory = places.directory, .log = {}, .databases = {}, .unreadable = {}};
   files.diverged = env.exists(wal::member_directory(places.directory) + "/DIVERGED");
+  note_repairs(env, files);
   const base::Error refused(Errc::kRunning, places.directory + ": stop the member first, or name a copy of its directory");
   if (running == Running::kRefuse && is_running(env, places.log)) return refused;
   if (wal::exists(env, places.log)) {
@@ -147,10 +196,12 @@ base::Result<std::vector<MemberFiles>> survey_histories(base::Env& env, const st
   std::vector<MemberFiles> members;
   for (const std::string& directory : directories) {
     ETCDPP_ASSIGN(MemberFiles files, look_at(env, places_in_data_directory(env, directory), Running::kRefuse, scratch + "/log-" + std::to_string(members.size()), progress));
-    if (!files.log && files.databases.empty() && files.unreadable.empty())
+    if (!files.log && files.databases.empty() && files.unreadable.empty() && repair::damaged_directories(env, directory).empty())
       return base::Error(Errc::kNoData, directory + " has neither a log (member/wal) nor a database (member/etcdpp/data.lmdb or member/snap/db); name the directory that was the member's --data-dir, or leave this one out");
     members.push_back(std::move(files));
   }
+  for (std::size_t member = 0; member < directories.size(); ++member)
+    if (may_need_old_files(env, members[member])) ETCDPP_TRY(add_old_files(env, member, scratch, members, progress));
   const Lineage lineage = find_lineage(members);
   for (MemberFiles& files : members) files.history = MemberFiles::kBlank;
   for (std::size_t history = 0; history < lineage.histories.size(); ++history)

@@ -139,7 +139,7 @@ class Recovery {
     report_.histories = found_histories(report_.members, lineage);
     for (std::size_t i = 0; i < report_.histories.size(); ++i) {
       std::vector<std::string> directories;
-      for (const std::size_t member : report_.histories[i].members) directories.push_back(wish_.directories[member]);
+      for (const std::size_t member : report_.histories[i].members) directories.push_back(report_.members[member].directory);
       report_.histories[i].command = command_line(wish_, directories, "history-" + std::to_string(i + 1));
     }
     return {};

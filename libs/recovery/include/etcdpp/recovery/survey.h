@@ -116,6 +116,12 @@ struct MemberFiles {
   std::size_t history = 0;
   /// The member has found its data different from those of a majority. Its log is good, and its databases count as disputed.
   bool diverged = false;
+  /// The member is being refilled, so its log lacks entries that it has acknowledged.
+  bool refilling = false;
+  /// The member has repaired itself at some time. Its log began anew then, but it has kept its promises.
+  bool repaired = false;
+  /// These are files that a repair has set aside. Their member may have acknowledged more since.
+  bool set_aside = false;
   /// The `history` of a directory that has no key and no request of anybody. A member leaves it when it is started on an empty volume.
   static constexpr std::size_t kBlank = ~std::size_t{0};
 
@@ -130,6 +136,7 @@ struct MemberFiles {
 
 /// Looks at the data directories of stopped members, of etcd or etcdpp, in any state of damage. `etcdppctl recover` begins with this.
 ///
+/// If a member is being refilled or has damage, what its repairs have set aside is added, after all of `directories`.
 /// The directories are not changed. What can be read of a damaged log is copied into the directory `scratch`, which the caller has
 /// created and removes. Memory: four bytes for each entry, and the key index of one database. Threads: one.
 /// Errors: kRunning if a member uses a directory, kNoData if a directory has neither a log nor a database, kOtherCluster if two of the
