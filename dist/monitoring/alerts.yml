@@ -59,6 +59,19 @@ groups:
         annotations:
           summary: "The data of {{ $labels.instance }} differ from those of the majority."
           description: "The member refuses clients. `etcdppctl status` shows the command that replaces it."
+      - alert: EtcdppMemberRepaired
+        expr: time() - etcdpp_repair_last_timestamp_seconds{job=~".*etcd.*"} < 3600 and etcdpp_repair_last_timestamp_seconds{job=~".*etcd.*"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found its files damaged, and has begun a repair."
+          description: "Check its disk. The old files and a report are in member/damaged-* of its data directory."
+      - alert: EtcdppRepairStalls
+        expr: etcdpp_repair_refilling{job=~".*etcd.*"} + etcdpp_repair_waiting{job=~".*etcd.*"} > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is damaged, and its repair does not end."
+          description: "Its log says what it waits for. A refill needs a sound majority of the other members."
       - alert: EtcdppDataDiffer
         expr: increase(etcdpp_state_mismatches_total{job=~".*etcd.*"}[15m]) > 0
         labels: {severity: critical}

@@ -3,8 +3,9 @@ etcdpp_add_library(datadir
     src/bootstrap.cc src/database_position.cc src/lone_survivor.cc src/offline_takeover.cc src/snapshot_recovery.cc
     src/misplaced_data.cc src/old_etcd.cc src/takeover.cc src/v2_store.cc
     src/root_request.cc
+    src/kept_promises.cc src/repair_advice.cc src/repair_steps.cc src/self_repair.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::wal etcdpp::bolt etcdpp::backend etcdpp::mvcc etcdpp::exchange
-    etcdpp::state etcdpp::messages
+    etcdpp::repair etcdpp::state etcdpp::messages
   PRIVATE_DEPS fmt::fmt)
 
 etcdpp_add_known_bugs(datadir src/bootstrap.cc)

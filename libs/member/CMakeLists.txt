@@ -11,8 +11,9 @@ etcdpp_add_library(member
     src/tasks/publisher.cc src/tasks/version_monitor.cc
     src/room/room_keeper.cc src/room/room_watch.cc
     src/loops/contradiction.cc
+    src/tasks/promise_keeper.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::proto etcdpp::wal etcdpp::bolt etcdpp::backend etcdpp::mvcc
-    etcdpp::exchange etcdpp::lease etcdpp::query etcdpp::state etcdpp::datadir etcdpp::messages
+    etcdpp::exchange etcdpp::lease etcdpp::query etcdpp::state etcdpp::datadir etcdpp::repair etcdpp::messages
   PRIVATE_DEPS fmt::fmt)
 
 etcdpp_add_known_bugs(member src/loops/wal_loop.cc src/tasks/primary_lessor.cc)

@@ -5,8 +5,9 @@ etcdpp_add_library(peering
     src/origin_guard.cc src/state_watch.cc src/version_endpoint.cc
     src/join/discovery_dns.cc src/join/discovery_registry.cc src/join/joining.cc
     src/room_news.cc
+    src/repair_watch.cc src/sound_member.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::mvcc etcdpp::lease etcdpp::net etcdpp::transport
-    etcdpp::metrics etcdpp::state etcdpp::datadir etcdpp::member etcdpp::member_tls etcdpp::messages
+    etcdpp::metrics etcdpp::state etcdpp::repair etcdpp::datadir etcdpp::member etcdpp::member_tls etcdpp::messages
   PRIVATE_DEPS OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json)
 
 etcdpp_add_test(peering_test

@@ -4,7 +4,8 @@ etcdpp_add_library(server
     src/archive/archive_file.cc src/archive/archiver.cc src/archive/chapter.cc src/archive/log_archive.cc
     src/root_reset/root_plan.cc src/root_reset/root_reset.cc
     src/start_advice.cc
-  DEPS etcdpp::api etcdpp::peering etcdpp::member_tls etcdpp::member etcdpp::datadir etcdpp::state etcdpp::base
+    src/restarts.cc
+  DEPS etcdpp::api etcdpp::peering etcdpp::member_tls etcdpp::member etcdpp::datadir etcdpp::repair etcdpp::state etcdpp::base
     etcdpp::config etcdpp::raft etcdpp::wal etcdpp::backend etcdpp::mvcc etcdpp::exchange etcdpp::lease etcdpp::net
     etcdpp::gateway etcdpp::transport etcdpp::messages
   PRIVATE_DEPS etcdpp::tracing fmt::fmt)

@@ -36,6 +36,7 @@ etcdpp_add_long_test(arm64 10 [[tests/toolchains/run arm64]])
 # Clusters of real processes
 etcdpp_add_long_test(rolling_upgrade 12 [[tests/long/with_release 065711e tests/e2e/run rolling_upgrade]])
 etcdpp_add_long_test(users_upgrade 1 [[tests/long/with_release 065711e tests/e2e/run users_upgrade]])
+etcdpp_add_long_test(way_back 1 [[tests/long/with_release ce56b59d tests/e2e/run local_repairs]])
 etcdpp_add_long_test(upgrade_from_etcd 10 [[tests/interop/run upgrade]])
 etcdpp_add_long_test(faults 31 [[CLUSTER_DURATION=30m CLUSTER_TIMEOUT=40m tests/interop/run cluster]])
 etcdpp_add_long_test(storms 11 [[CLUSTER_FAULT=storm CLUSTER_DURATION=10m CLUSTER_TIMEOUT=20m tests/interop/run cluster]])

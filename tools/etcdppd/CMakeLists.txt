@@ -1,5 +1,5 @@
 etcdpp_add_tool(etcdppd
-  SOURCES main.cc addresses.cc gateway_subcommand.cc grpc_proxy_settings.cc grpc_proxy_subcommand.cc subcommand.cc
+  SOURCES main.cc addresses.cc gateway_subcommand.cc grpc_proxy_settings.cc grpc_proxy_subcommand.cc subcommand.cc restart.cc
   DEPS etcdpp::server etcdpp::backend etcdpp::config etcdpp::proto etcdpp::api etcdpp::member_tls etcdpp::metrics
        etcdpp::datadir etcdpp::net etcdpp::proxy etcdpp::relay)
 

@@ -26,6 +26,7 @@
 #include <etcdpp/server/server.h>
 #include <etcdpp/server/service_manager.h>
 
+#include "restart.h"
 #include "subcommand.h"
 #ifdef ETCDPP_FAILPOINTS
 #include "failpoint_port.h"
@@ -97,15 +98,22 @@ std::string former_data_dir(base::Logger& logger) {
 }
 
 config::ZapLogger* fault_logger = nullptr;
+Restart* fault_restart = nullptr;  // null with --self-repair=off
+
+void tell_fault(std::string_view what) {
+  fault_logger->fatal("database cannot be used any more", {{"error", what}});
+  if (fault_restart) fault_restart->after_failure();
+}
 
 }  // namespace
 
 int main(int argc, char** argv) {
   base::hold_standard_files();
+  Restart restart(argv);
   const server::ServiceManager::Options service = server::ServiceManager::take_environment();
   base::raise_file_limit();
   use_small_stacks();
-  const sigset_t signals = block_signals();
+  sigset_t signals = block_signals();
   // Protobuf would write strings from clients that are not valid UTF-8 to standard error. The client gets an error
   // anyway, so that is not needed.
   proto::silence_protobuf_log();
@@ -115,6 +123,8 @@ int main(int argc, char** argv) {
     if (ending.signal != 0) die_by(ending.signal, signals);
     return ending.exit_code;
   }
+  sigaddset(&signals, Restart::signal_number());
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   const config::CommandLine command = config::parse_command_line(argv[0], arguments, environment(), base::posix_env());
   if (base::StandardOutput output("etcdppd"); !output.write(command.out)) return output.exit_code(command.exit_code, 1);
   std::fputs(command.err.c_str(), stderr);
@@ -133,8 +143,8 @@ int main(int argc, char** argv) {
 
   // The database is mapped into memory. If one of its pages cannot be read from the disk, some thread gets a signal.
   fault_logger = logger->get();
-  backend::install_map_fault_handler(
-      {.tell = [](std::string_view what) { fault_logger->fatal("database cannot be used any more", {{"error", what}}); }});
+  if (command.config.self_repair != "off") fault_restart = &restart;
+  backend::install_map_fault_handler({.tell = tell_fault});
 
 #ifdef ETCDPP_FAILPOINTS
   const char* const address = std::getenv("GOFAIL_HTTP");
@@ -182,6 +192,13 @@ int main(int argc, char** argv) {
             [&](std::string_view what) {
               manager.waiting("Not serving yet; waiting for " + std::string(what), [&] { return started ? server->progress() : 0; }, is_alive);
             },
+        .on_restart =
+            [&](const std::string& finding, bool at_once) {
+              restart.note(finding);
+              at_once ? restart.after_failure() : restart.after_stop();
+            },
+        .finding = restart.inherited_finding(),
+        .on_repair = [&] { restart.repairs(); },
     });
     if (!result) {
       // After a line of level fatal, Bitnami's start script deletes the data directory. etcd can still use this one.
@@ -192,9 +209,26 @@ int main(int argc, char** argv) {
     started = true;
   });
   int signal = 0;
-  while (sigwait(&signals, &signal) != 0) {
+  std::thread stopper;
+  while (sigwait(&signals, &signal) != 0 || signal == Restart::signal_number()) {
+    if (restart.is_due()) {
+      (*logger)->warn("starting again, to check the files and repair them");
+      (*logger)->fatal("failed to start again", {{"error", restart.execute()}});
+      std::_Exit(1);
+    }
+    if (!restart.is_asked() || stopper.joinable()) continue;
+    stopper = std::thread([&] {
+      starter.join();
+      server->stop();
+      restart.now();
+    });
   }
+  restart.cancel();
   (*logger)->info("received signal; shutting down", {{"signal", signal == SIGINT ? "interrupt" : "terminated"}, {"started", started.load()}});
+  if (stopper.joinable()) {
+    stopper.join();
+    die_by(signal, signals);
+  }
   // A start can be killed at any time. The next start repeats it or continues it. A member that already serves is closed
   // in order, even if start() has not returned yet.
   const bool starting = !started && !served;

@@ -167,6 +167,8 @@ TEST_CASE("flags: validation speaks etcd's sentences and ends with 1") {
        {"--enable-distributed-tracing", "--distributed-tracing-sampling-rate=-1"}},
       {"--hold-cluster-version is \"3.5.21\", but must be 3.5, 3.6 or 3.7: the version of the etcd to which you may want to return",
        {"--hold-cluster-version=3.5.21"}},
+      {"--self-repair is \"on\", but must be off, refill or replace", {"--self-repair=on"}},
+      {"--self-repair-interval must not be negative", {"--self-repair-interval=-1s"}},
       {"undefined auto-compaction-mode", {"--auto-compaction-mode", ""}},
       {"unknown auto-compaction-mode \"bla\"; it must be periodic or revision", {"--auto-compaction-mode", "bla"}},
       {"--compact-hash-check-time must be >0 (set to 0s)", {"--compact-hash-check-time", "0s"}},

@@ -173,6 +173,10 @@ base::Result<> validate(const Config& config, const Given& given) {
   if (const std::string& held = config.hold_cluster_version; !held.empty() && held != "3.5" && held != "3.6" && held != "3.7") {
     return refuse_config("--hold-cluster-version is " + quoted(held) + ", but must be 3.5, 3.6 or 3.7: the version of the etcd to which you may want to return");
   }
+  if (const std::string& mode = config.self_repair; mode != "off" && mode != "refill" && mode != "replace") {
+    return refuse_config("--self-repair is " + quoted(mode) + ", but must be off, refill or replace");
+  }
+  if (config.self_repair_interval < base::Duration::zero()) return refuse_config("--self-repair-interval must not be negative");
   if (const auto rate = config.distributed_tracing_sampling_rate; config.enable_distributed_tracing && (rate < 0 || rate > 1'000'000)) {
     return refuse_config(std::string("distributed tracing configurition is not valid: (tracing sampling rate must be ") + (rate < 0 ? "positive)" : "less than 1000000)"));
   }

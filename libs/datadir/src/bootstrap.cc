@@ -12,13 +12,17 @@
 #include <etcdpp/config/identity.h>
 #include <etcdpp/datadir/snapshot_recovery.h>
 #include <etcdpp/exchange/advice.h>
+#include <etcdpp/repair/errc.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/known_bugs.h>
 #include <etcdpp/state/membership.h>
 #include <etcdpp/state/membership_rules.h>
 #include <etcdpp/wal/layout.h>
 
+#include "database_position.h"
+#include "kept_promises.h"
 #include "lone_survivor.h"
+#include "repair_steps.h"
 #include "takeover.h"
 
 namespace etcdpp::server {
@@ -97,6 +101,23 @@ base::Error without_log(const BootstrapOptions& o, const std::string& what, cons
                                  exchange::command_to_save(source), restore.text()));
 }
 
+/// The promises show that a member has lived here.
+base::Error only_promises(const BootstrapOptions& o) {
+  const std::string data_dir = o.config.effective_data_dir();
+  if (const auto database = read_database_position(o.env, data_dir); database && database->index != 0)
+    return without_log(o, data_dir + " has a database that has applied index " + std::to_string(database->index), data_dir);
+  return base::Error(Errc::kBadDataDirectory, fmt::format("{} belongs to a member that has run, but there is no log in {}", data_dir, o.config.effective_wal_dir()));
+}
+
+/// The promises of a member that has no entry yet.
+repair::Promises first_promises(const BootstrapOptions& o, const Bootstrapped& boot) {
+  repair::Promises promises{.member_id = boot.member_id, .cluster_id = boot.cluster_id, .log_has_history = true};
+  if (o.joining) promises.members = o.joining->others;
+  for (const raft::Peer& peer : boot.bootstrap_peers)
+    if (auto parsed = parse_member_json(peer.context)) promises.members.push_back(std::move(parsed->member));
+  return promises;
+}
+
 /// Creates the files of a new cluster: an empty log with the ids, and an empty database.
 base::Result<Bootstrapped> begin_new(const BootstrapOptions& o, Bootstrapped boot) {
   ETCDPP_TRY(remove_empty_etcd_database(takeover_options(o)));
@@ -117,12 +138,13 @@ base::Result<Bootstrapped> begin_new(const BootstrapOptions& o, Bootstrapped boo
     return lost_log("a database that has applied index " + std::to_string(index));
   ETCDPP_ASSIGN(boot.log, wal::Wal::create(o.env, o.config.effective_wal_dir(), {boot.member_id, boot.cluster_id}, o.wal));
   boot.raft_storage = std::make_unique<raft::MemoryStorage>();
+  ETCDPP_TRY(record_promises(o, first_promises(o, boot), boot));
   return boot;
 }
 
 /// The first run ended during its first write. No hard state was ever synced, so no promise was made to anybody. The
 /// bootstrap entries are written again, over what exists of them. (In this case, etcd waits for a leader for ever.)
-base::Result<Bootstrapped> begin_again(const BootstrapOptions& o, const wal::Metadata& metadata, Bootstrapped boot) {
+base::Result<Bootstrapped> begin_again(const BootstrapOptions& o, const wal::Metadata& metadata, const repair::Promises& promises, Bootstrapped boot) {
   // A member that joins got its ids from the cluster, and gets all its entries from the leader.
   if (o.config.initial_cluster_state != "existing") ETCDPP_TRY(read_flags(o, boot));
   if (boot.member_id != metadata.node_id || boot.cluster_id != metadata.cluster_id)
@@ -132,6 +154,7 @@ base::Result<Bootstrapped> begin_again(const BootstrapOptions& o, const wal::Met
                                    o.config.effective_data_dir(), metadata.node_id, metadata.cluster_id, boot.member_id, boot.cluster_id));
   o.logger.info("the first start was interrupted; starting again", {{"data-dir", o.config.effective_data_dir()}});
   boot.raft_storage = std::make_unique<raft::MemoryStorage>();
+  ETCDPP_TRY(record_promises(o, promises.members.empty() ? first_promises(o, boot) : promises, boot));
   return boot;
 }
 
@@ -183,6 +206,17 @@ base::Result<> check_owner(const BootstrapOptions& o, const Membership& membersh
   return {};
 }
 
+/// Under a floor, the database is on its way through earlier memberships.
+base::Result<> check_refill(const BootstrapOptions& o, const repair::Promises& promises) {
+  if (o.config.force_new_cluster)
+    return base::Error(repair::Errc::kRefilling,
+                       fmt::format("--force-new-cluster would make a cluster without them; use another member, or `{}`, which also reads the files that were set aside",
+                                   base::ShellCommand("etcdppctl").word("recover").word("--dry-run").path(o.config.effective_data_dir()).text()));
+  Membership membership;
+  for (const MemberRecord& member : promises.members) membership.load_member(member);
+  return check_owner(o, membership, promises.member_id);
+}
+
 base::Result<Bootstrapped> restart(const BootstrapOptions& o) {
   Bootstrapped boot;
   const std::string wal_dir = o.config.effective_wal_dir();
@@ -193,6 +227,8 @@ base::Result<Bootstrapped> restart(const BootstrapOptions& o) {
   const AppliedStateOptions state = state_options(o, boot.cluster_id, boot.member_id);
   const backend::Options database = database_options(state);
   ETCDPP_TRY(take_over_etcd(takeover_options(o), metadata, database));
+  ETCDPP_ASSIGN(repair::Promises promises, promises_of(o, metadata));
+  if (promises.floor) ETCDPP_TRY(check_refill(o, promises));
   ETCDPP_TRY(recover_snapshot(o.config, o.env, o.logger));
   // This is checked before an empty database is created, because that would be in the way when the operator restores
   // the right one.
@@ -209,17 +245,19 @@ base::Result<Bootstrapped> restart(const BootstrapOptions& o) {
     open.conf_state = applied.membership.conf_state();
     open.consistent_term = applied.opened_term();
   }
+  ETCDPP_TRY(check_segment(o, promises));
   ETCDPP_ASSIGN(wal::Wal::Opened opened, wal::Wal::open(o.env, wal_dir, start, open, o.wal));
   boot.log = std::move(opened.wal);
   if (opened.read.restarted_from) start = *opened.read.restarted_from;
-  if (start.index == 0 && consistent_index == 0 && opened.read.hard_state.empty()) return begin_again(o, metadata, std::move(boot));
+  ETCDPP_TRY(check_hard_state(o, promises, *boot.log, opened.read.hard_state));
+  if (start.index == 0 && consistent_index == 0 && opened.read.hard_state.empty() && !promises.floor) return begin_again(o, metadata, promises, std::move(boot));
   if (found.replays || applied.backend->opened().created) ETCDPP_TRY(check_replay(o, *applied.backend, opened.read.entries));
   if (applied.membership.removed(boot.member_id))
     return base::Error(Errc::kRemovedMember, fmt::format("the data-dir used by this member must be removed ({}); to add this machine to the cluster again, run "
                                                          "`{}`, and start with --initial-cluster-state=existing", o.config.effective_data_dir(),
                                                          base::ShellCommand("etcdppctl").word("member").word("add").word(o.config.name)
                                                              .flag("--peer-urls", config::join_urls(o.config.initial_advertise_peer_urls)).text()));
-  if (!o.config.force_new_cluster) {
+  if (!o.config.force_new_cluster && !promises.floor) {
     ETCDPP_TRY(check_owner(o, applied.membership, boot.member_id));
     ETCDPP_TRY(may_start(std::ssize(applied.membership.conf_state().learners), o.config.max_learners));
   }
@@ -244,6 +282,7 @@ base::Result<Bootstrapped> restart(const BootstrapOptions& o) {
   boot.raft_storage->set_conf_state(old ? *start.conf_state : applied.membership.conf_state());
   boot.raft_storage->set_hard_state(opened.read.hard_state);
   ETCDPP_TRY(boot.raft_storage->append(opened.read.entries));
+  ETCDPP_TRY(record_promises(o, std::move(promises), boot));
   return boot;
 }
 
@@ -253,7 +292,13 @@ base::Result<Bootstrapped> bootstrap(const BootstrapOptions& options) {
   base::Env& env = options.env;
   const std::string data_dir = options.config.effective_data_dir();
   ETCDPP_TRY(check_access(options));
+  ETCDPP_ASSIGN(const auto file, repair::PromiseFile::open(env, data_dir));
+  if (const auto& stored = file->promises(); stored && stored->underway) {
+    ETCDPP_TRY(env.make_directories(options.config.snap_dir()));
+    ETCDPP_TRY(finish_repair(options, database_options(state_options(options, stored->cluster_id, stored->member_id)), *file));
+  }
   const bool is_new = !wal::exists(env, options.config.effective_wal_dir());
+  if (is_new && file->promises()) return only_promises(options);
   Bootstrapped boot;
   // If the flags are refused, no file has been created yet.
   if (is_new) ETCDPP_TRY(read_flags(options, boot));

@@ -18,6 +18,7 @@
 #include <etcdpp/exchange/advice.h>
 #include <etcdpp/exchange/errc.h>
 #include <etcdpp/exchange/import.h>
+#include <etcdpp/repair/promises.h>
 #include <etcdpp/state/apply/applier.h>
 #include <etcdpp/state/entry/entry_decoder.h>
 #include <etcdpp/state/entry/legacy_request.h>
@@ -287,12 +288,16 @@ base::Result<> take_over_etcd(const TakeoverOptions& o, const wal::Metadata& met
   {
     ETCDPP_ASSIGN(const auto lock, lock_log(o, from));
     ETCDPP_TRY(remove_empty_etcd_database(o));
+    // etcd may have made promises that the file does not know.
+    if (o.env.exists(from)) ETCDPP_TRY(repair::retire_promises(o.env, database.data_dir));
   }
   ETCDPP_ASSIGN(const Takeover plan, examine_takeover(o, metadata, database));
   if (!plan.import) return {};
   const exchange::EtcdFacts& facts = plan.import->facts();
   if (plan.copied_before) return set_aside(o, from, facts.consistent_index);
   if (!plan.useless.empty()) ETCDPP_TRY(o.env.remove(plan.useless));
+  // Only `etcdutl snapshot restore` leaves a database in the first term.
+  if (facts.term == 1) ETCDPP_TRY(repair::mark_restored(o.env, database.data_dir));
   o.logger.info("taking over the data directory of an etcd member",
                 {{"path", from}, {"consistent-index", facts.consistent_index}, {"term", facts.term},
                  {"storage-version", facts.storage_version.value_or("3.5")}, {"cluster-version", facts.cluster_version}});

@@ -10,9 +10,11 @@
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/random.h>
 #include <etcdpp/bolt/file_writer.h>
+#include <etcdpp/datadir/self_repair.h>
 #include <etcdpp/exchange/export.h>
 #include <etcdpp/member/member.h>
 #include <etcdpp/member/snapshot/received_snapshot.h>
+#include <etcdpp/repair/set_aside.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/wal/layout.h>
 
@@ -63,14 +65,14 @@ class Inbox final : public base::Executor {
 /// One run of a member. The test steps its loops.
 class Life {
  public:
-  explicit Life(const DataDirectory& directory, std::function<void(config::Config&)> set = {}) : inbox_(clock_) {
+  explicit Life(const DataDirectory& directory, std::function<void(config::Config&)> set = {}, base::Env& env = base::posix_env()) : inbox_(clock_) {
     config_.data_dir = directory.path();
     config_.snapshot_count = 10;
     config_.max_wals = 1;
     config_.unsafe_no_fsync = true;  // the test has no power loss
     if (set) set(config_);
     auto opened = Member::open({.config = config_,
-                                .env = base::posix_env(),
+                                .env = env,
                                 .clock = clock_,
                                 .logger = base::null_logger(),
                                 .seed = 1,
@@ -79,7 +81,7 @@ class Life {
                                 .on_ready = [this] { ready_ = true; },
                                 .wal_segment_size = 4096});
     if (opened) member_ = std::move(*opened);
-    else refusal_ = opened.error().message();
+    else refusal_ = error_.emplace(opened.error()).message();
     for (int i = 0; i < 100 && member_ && !ready_; ++i) run();
   }
   ~Life() {
@@ -90,6 +92,13 @@ class Life {
 
   bool serves() const { return ready_; }
   const std::string& refusal() const { return refusal_; }
+  /// Begins the repair for which the refusal calls.
+  repair::Action begin_repair() {
+    const RepairOptions options{config_, base::posix_env(), clock_, base::null_logger(), 4096};
+    const RepairPlan plan = plan_repair(options, error_.value());
+    if (plan.decision.action != repair::Action::kRefuse) REQUIRE(carry_out(options, plan));
+    return plan.decision.action;
+  }
   Member& member() { return *member_; }
 
   void put(int count) {
@@ -126,8 +135,34 @@ class Life {
   Inbox inbox_;
   bool ready_ = false;
   std::unique_ptr<Member> member_;
+  std::optional<base::Error> error_;
   std::string refusal_;
 };
+
+/// The real file system, until the process "ends" after some changes of names.
+class EndingEnv final : public base::Env {
+ public:
+  explicit EndingEnv(int changes) : left_(changes) {}
+  base::Result<std::unique_ptr<base::File>> open(const std::string& path, base::OpenMode mode, unsigned permissions) override { return real_.open(path, mode, permissions); }
+  bool exists(const std::string& path) override { return real_.exists(path); }
+  base::Result<std::vector<std::string>> list(const std::string& directory) override { return real_.list(directory); }
+  base::Result<> make_directories(const std::string& path, unsigned permissions) override { return ends() ? end() : real_.make_directories(path, permissions); }
+  base::Result<> remove(const std::string& path) override { return ends() ? end() : real_.remove(path); }
+  base::Result<> remove_tree(const std::string& path) override { return ends() ? end() : real_.remove_tree(path); }
+  base::Result<> rename(const std::string& from, const std::string& to) override { return ends() ? end() : real_.rename(from, to); }
+  base::Result<> sync_directory(const std::string&) override { return left_ < 0 ? end() : base::Result<>(); }
+  bool has_ended() const { return left_ < 0; }
+
+ private:
+  bool ends() { return --left_ < 0; }
+  static base::Result<> end() { return base::Error(std::make_error_code(std::errc::interrupted)); }
+  base::Env& real_ = base::posix_env();
+  int left_;
+};
+
+void overwrite(const fs::path& path, std::streamoff offset, const std::string& bytes) {
+  std::fstream(path, std::ios::in | std::ios::out | std::ios::binary).seekp(offset) << bytes;
+}
 
 /// Converts the member's database into a member/snap/db, as etcd would have it, and removes the original.
 void give_to_etcd(const DataDirectory& directory) {
@@ -374,6 +409,50 @@ TEST_CASE("takeover: a database of ours that has applied nothing is not in the w
   Life life(directory);
   REQUIRE_MESSAGE(life.serves(), life.refusal());
   CHECK(life.revision() == 6);
+}
+
+TEST_CASE("repair: a start goes on with one that was interrupted at any step, and counts it once") {
+  const auto sealed = [](config::Config& config) {
+    config.unsafe_no_fsync = false;
+    config.snapshot_count = 1000;
+  };
+  const DataDirectory sound;
+  { Life(sound, sealed).put(20); }
+  for (const repair::Action action : {repair::Action::kReplay, repair::Action::kRewriteLog}) {
+    for (int changes = 0;; ++changes) {
+      CAPTURE(changes);
+      const DataDirectory directory;
+      fs::copy(sound.path(), directory.path(), fs::copy_options::recursive);
+      if (action == repair::Action::kReplay) fs::resize_file(backend::database_path(directory.path()), 100);
+      else overwrite(directory.log() / wal::segment_name({0, 0}), 1000, std::string(50, 'x'));
+      REQUIRE(Life(directory, sealed).begin_repair() == action);
+      EndingEnv env(changes);
+      static_cast<void>(Life(directory, sealed, env));
+      Life life(directory, sealed);
+      REQUIRE_MESSAGE(life.serves(), life.refusal());
+      CHECK(life.revision() == 21);
+      CHECK(repair::damaged_directories(base::posix_env(), directory.path()).size() == 1);
+      if (!env.has_ended()) break;
+    }
+  }
+}
+
+TEST_CASE("bootstrap: a log that has lost its newest segment is refused, unless the operator accepts the loss") {
+  const DataDirectory directory;
+  const auto sealed = [](config::Config& config) { config.unsafe_no_fsync = false; };
+  { Life(directory, sealed).put(5); }
+  repair::Promises promises = repair::read_promises(base::posix_env(), directory.path()).value().value();
+  CHECK(promises.term == wal::read_all(base::posix_env(), directory.log(), {}).value().hard_state.term);
+  CHECK(promises.vote == promises.member_id);
+  ++promises.segment;
+  REQUIRE(repair::PromiseFile::open(base::posix_env(), directory.path()).value()->write(promises));
+  {
+    Life life(directory, sealed);
+    CHECK(contains(life.refusal(), "synced data is missing from the log"));
+    CHECK(life.begin_repair() == repair::Action::kRefuse);
+  }
+  CHECK(Life(directory, [](config::Config& config) { config.force_truncate_wal = true; }).serves());
+  CHECK(Life(directory, sealed).serves());
 }
 
 TEST_CASE("bootstrap: a member serves with a limit for requests that no request keeps") {

@@ -9,6 +9,7 @@
 
 #include "snapshot/snapshotter.h"
 #include "tasks/auto_compactor.h"
+#include "tasks/promise_keeper.h"
 #include "tasks/proposal_timeouts.h"
 #include "tasks/publisher.h"
 #include "tasks/version_monitor.h"
@@ -29,8 +30,9 @@ constexpr base::Duration kApplyWait = std::chrono::seconds(1);
 constexpr std::uint64_t kRoomForSnapshotFile = 256u << 10;
 
 raft::Config raft_config(const config::Config& c, std::uint64_t id, raft::MemoryStorage& storage, base::Logger& logger,
-                         std::uint64_t seed, std::uint64_t consistent_index) {
+                         std::uint64_t seed, std::uint64_t consistent_index, const std::optional<raft::Floor>& floor) {
   raft::Config config;
+  config.floor = floor;
   // Entries in the database are not handed out again. The commit index of the log may be older, because a crash can
   // lose it.
   if (consistent_index >= storage.first_index()) config.applied = std::min(consistent_index, storage.hard_state().commit);
@@ -115,12 +117,14 @@ base::Result<> Member::assemble(Bootstrapped boot) {
   ETCDPP_TRY(assemble_raft_loop(applied));
   assemble_apply_loop(*state);
   assemble_snapshot_installer();
-  wal_loop_ = std::make_unique<WalLoop>(std::move(boot_.log), *raft_loop_, *snapshot_installer_, options_.clock);
+  const repair::Promises promises = *boot_.promises->promises();
+  if (promises.floor) promised_members_ = promises.members;
+  wal_loop_ = std::make_unique<WalLoop>(std::move(boot_.log), *raft_loop_, *snapshot_installer_, options_.clock, std::move(boot_.promises));
   raft_loop_->connect(*wal_loop_, *apply_loop_);
   state_.applied = applied;
   assemble_snapshotter();
   assemble_primary_lessor();
-  assemble_tasks();
+  assemble_tasks(promises);
   assemble_room();
 
   ETCDPP_ASSIGN(const base::Duration retention, config.parsed_auto_compaction_retention());
@@ -140,7 +144,7 @@ base::Result<> Member::assemble(Bootstrapped boot) {
 base::Result<> Member::assemble_raft_loop(std::uint64_t applied) {
   const config::Config& config = options_.config;
   raft_logger_ = std::make_unique<config::NamedLogger>(options_.logger, "raft");
-  ETCDPP_ASSIGN(raft::RawNode raw, raft::RawNode::create(raft_config(config, boot_.member_id, *boot_.raft_storage, *raft_logger_, options_.seed, applied)));
+  ETCDPP_ASSIGN(raft::RawNode raw, raft::RawNode::create(raft_config(config, boot_.member_id, *boot_.raft_storage, *raft_logger_, options_.seed, applied, boot_.promises->promises()->floor)));
   if (!boot_.bootstrap_peers.empty()) ETCDPP_TRY(raw.bootstrap(boot_.bootstrap_peers));
 
   RaftLoop::Ports raft_ports{
@@ -157,6 +161,7 @@ base::Result<> Member::assemble_raft_loop(std::uint64_t applied) {
       .on_not_leading = [this] { tasks_.post([this] { primary_lessor_->demote(); }); },
       .on_lost_leader_ended = [this] { tasks_.post([this, lost = state_.leader_lost_at.load()] { timeouts_->leader_has_ended(lost); }); },
       .room_of = [this](raft::NodeId id) { return room_of(id); },
+      .on_floor_dropped = [this] { tasks_.post([this] { promise_keeper_->floor_dropped(); }); },
   };
   raft_loop_ = std::make_unique<RaftLoop>(std::move(raw), std::move(boot_.raft_storage), kInboxBytes, std::move(raft_ports));
   proposer_ = std::make_unique<Proposer>(*raft_loop_, waiters_, *ids_, state_, options_.clock,
@@ -242,12 +247,13 @@ void Member::assemble_snapshotter() {
   snapshotter_ = std::make_unique<Snapshotter>(std::move(ports), boot_.snapshot_index, options_.memory_snapshot_entries);
 }
 
-void Member::assemble_tasks() {
+void Member::assemble_tasks(const repair::Promises& promises) {
   const ProposeOwn propose = [this](RequestField field, std::string_view request, Done<ResponseMessage> done) {
     proposer_->propose_own(0, field, request, std::move(done), tasks_);
   };
   commit_watch_ = std::make_unique<CommitWatch>(state_);
-  publisher_ = std::make_unique<Publisher>(Publisher::Ports{options_.config, state_, tasks_, options_.logger, propose, options_.on_ready});
+  promise_keeper_ = std::make_unique<PromiseKeeper>(promises, PromiseKeeper::Ports{state_, *wal_loop_, tasks_, options_.logger, options_.wake_core, options_.on_ready});
+  publisher_ = std::make_unique<Publisher>(Publisher::Ports{options_.config, state_, tasks_, options_.logger, propose, [this] { promise_keeper_->published(); }});
   timeouts_ = std::make_unique<ProposalTimeouts>(ProposalTimeouts::Ports{
       .member = state_,
       .waiters = waiters_,
@@ -500,6 +506,7 @@ void Member::run_due(base::Instant now) {
   primary_lessor_->tick(now);
   version_monitor_->tick(now);
   room_watch_->look(now);
+  promise_keeper_->look(facts());
   compact_history();
   const auto database = backend();
   const bool busy = apply_loop_->long_entry_runs() || database->commit_loop().makes_headway(now);

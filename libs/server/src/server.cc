@@ -28,6 +28,7 @@
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/config/write_advice.h>
+#include <etcdpp/datadir/self_repair.h>
 #include <etcdpp/gateway/gateway.h>
 #include <etcdpp/member/member.h>
 #include <etcdpp/member/ports/key_hasher.h>
@@ -44,12 +45,15 @@
 #include <etcdpp/peering/member_changes.h>
 #include <etcdpp/peering/peer_endpoints.h>
 #include <etcdpp/peering/peer_network.h>
+#include <etcdpp/peering/repair_watch.h>
+#include <etcdpp/peering/sound_member.h>
 #include <etcdpp/state/divergence.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/tracing/tracer.h>
 
 #include "archive/archiver.h"
 #include "memory_lock.h"
+#include "restarts.h"
 #include "root_reset/root_reset.h"
 #include "start_advice.h"
 #include "threads.h"
@@ -126,6 +130,8 @@ class Server::Running {
   base::Result<> open_audit_log(const base::Clock& clock);
   base::Result<> bind_listeners();
   base::Result<> open_member(Options& options, bool is_new);
+  /// Opens the member. If its files are damaged, it repairs them first.
+  base::Result<> open_or_repair(const Options& options, const Member::Options& member);
   void add_services(std::uint64_t seed);
   /// The data of this member are wrong. Its clients shall go on elsewhere.
   void turn_away(base::Env& env);
@@ -152,6 +158,7 @@ class Server::Running {
   std::unique_ptr<Keyring> keyring_;
   std::unique_ptr<PeerNetwork> network_;  // null if the members exchange their messages in memory
   std::unique_ptr<Member> member_;
+  std::optional<RepairWatch> repairs_;
   std::unique_ptr<MemberChanges> changes_;
   ReaderPool readers_;
   std::unique_ptr<KeyHasher> hasher_;
@@ -204,7 +211,7 @@ base::Result<> Server::Running::bind_listeners() {
 base::Result<> Server::Running::start(Options options) {
   on_serving_ = std::move(options.on_serving);
   logger_.info("configuring client listeners", {{"listen-client-urls", config::url_texts(config_.listen_client_urls)}});
-  const bool existed = wal::exists(options.env, config_.effective_wal_dir());
+  const bool existed = has_member(config_, options.env);
   config::log_settings(config_, existed, logger_);
   check_permissions(config_.effective_data_dir(), logger_);
   ETCDPP_ASSIGN(keyring_, step("failed to create token provider", Keyring::open(config_, options.env, options.clock, logger_)));
@@ -219,7 +226,9 @@ base::Result<> Server::Running::start(Options options) {
   if (!existed && options.on_waiting) options.on_waiting("the other members of the cluster");
   ETCDPP_TRY(open_member(options, !existed));
   ETCDPP_TRY(recall_divergence(env, existed));
-  if (config_.feature_gates.initial_corrupt_check && existed && network_) ETCDPP_TRY(compare_with_others(*member_, tls_.peers));
+  if (config_.feature_gates.initial_corrupt_check && existed && network_ && !member_->state().refilling) ETCDPP_TRY(compare_with_others(*member_, tls_.peers));
+  repairs_.emplace(RepairWatch::Ports{*member_, env, tls_.peers, restart_in_order(options), [this] { return network_ ? network_->most_received_bytes() : 0; }});
+  if (network_) repairs_->add_endpoint(network_->http());
   add_services(seed);
   if (!config_.wal_archive.empty()) archiver_ = std::make_unique<Archiver>(member_->basics(), member_->cluster(), member_->storage(), env);
   threads_ = std::make_unique<Threads>(*member_, io_, core_, *watch_, readers_, archiver_.get(), [this, &env] { renew_self_signed(config_, env, logger_); });
@@ -227,8 +236,12 @@ base::Result<> Server::Running::start(Options options) {
   if (network_)
     network_->start(*member_, *hasher_, {.on_messages = [this] { threads_->core().heard_peers(); }, .on_removed = on_removed, .on_diverged = [this, &env] { turn_away(env); }});
   if (options.on_waiting) options.on_waiting("a majority of the cluster");
-  for (const auto& listener : listeners_) listener->start_for(kEarlyMetrics);
+  // A refill may take long, and a probe must not end it. gRPC still waits, so that clients choose another member.
+  std::vector<std::string_view> early = {kEarlyMetrics};
+  if (member_->state().refilling) early = {"/metrics", "/livez", "/readyz", "/health"};
+  for (const auto& listener : listeners_) listener->start_for(early);
   threads_->start();
+  repairs_->start();
   maintenance_->defragment_at_start();
   root_reset_.emplace(member_->basics(), member_->cluster(), member_->storage(), io_[0], audit_log_.get(), keyring_->bcrypt_cost());
   for (const auto& listener : monitoring_listeners_) {
@@ -261,30 +274,72 @@ base::Result<> Server::Running::open_member(Options& options, bool is_new) {
     ETCDPP_TRY(step("listener failed", network_->bind()));
     if (joining) network_->add_members(joining->others);
   }
-  ETCDPP_ASSIGN(member_, Member::open({
-                             .config = config,
-                             .env = options.env,
-                             .clock = options.clock,
-                             .logger = logger_,
-                             .peers = network_ ? network_.get() : options.peers,
-                             .joining = std::move(joining),
-                             .seed = options.seed,
-                             .on_failure = std::move(options.on_failure),
-                             .wake_core = [this] { if (threads_) threads_->core().wake(); },
-                             .on_ready = [this] { serve(); },
-                             .on_removed = std::move(options.on_removed),
-                             .event_log = {.history_bytes = kWatchHistoryBytes},
-                             .run_slowly = [this](std::move_only_function<void()> what) { static_cast<void>(readers_.run(std::move(what))); },
-                             .threads = true,
-                             .logins = keyring_.get(),
-                             .reserve_bytes = kReserveBytes,
-                             .on_room =
-                                 [this](RoomFacts room) {
-                                   health_.set_room(room.ready());
-                                   if (room.stalled()) watch_->end_streams(base::Error(Errc::kDiskFull));
-                                 },
-                         }));
+  const Member::Options member{
+      .config = config,
+      .env = options.env,
+      .clock = options.clock,
+      .logger = logger_,
+      .peers = network_ ? network_.get() : options.peers,
+      .joining = std::move(joining),
+      .seed = options.seed,
+      .on_failure = restart_or_fail(options),
+      .wake_core = [this] { if (threads_) threads_->core().wake(); },
+      .on_ready = [this] { serve(); },
+      .on_removed = std::move(options.on_removed),
+      .event_log = {.history_bytes = kWatchHistoryBytes},
+      .run_slowly = [this](std::move_only_function<void()> what) { static_cast<void>(readers_.run(std::move(what))); },
+      .threads = true,
+      .logins = keyring_.get(),
+      .reserve_bytes = kReserveBytes,
+      .on_room =
+          [this](RoomFacts room) {
+            health_.set_room(room.ready());
+            if (room.stalled()) watch_->end_streams(base::Error(Errc::kDiskFull));
+          },
+  };
+  ETCDPP_TRY(open_or_repair(options, member));
+  if (network_) {
+    std::vector<MemberRecord> others = member_->promised_members();
+    std::erase_if(others, [this](const MemberRecord& other) { return other.id == member_->state().member_id || other.peer_urls.empty(); });
+    network_->add_members(others);
+  }
   return {};
+}
+
+base::Result<> Server::Running::open_or_repair(const Options& options, const Member::Options& member) {
+  const RepairOptions repairing{member.config, options.env, options.clock, logger_};
+  const auto follow = [&](RepairPlan plan) -> base::Result<> {
+    switch (plan.decision.action) {
+      case repair::Action::kNone:
+      case repair::Action::kRefuse:
+      case repair::Action::kNewId: return plan.refusal;
+      case repair::Action::kReplay:
+      case repair::Action::kRewriteLog: break;
+      case repair::Action::kRefill:
+        if (!network_) break;
+        if (options.on_waiting) options.on_waiting("a sound member that refills this one");
+        ETCDPP_ASSIGN(plan.promises.members, wait_for_sound_member(repairing, plan, tls_.peers));
+    }
+    if (options.on_repair) options.on_repair();
+    return carry_out(repairing, plan);
+  };
+  if (const std::optional<repair::Finding> finding = decode_finding(options.finding)) {
+    RepairPlan plan = plan_repair(repairing, *finding);
+    if (plan.decision.action == repair::Action::kRefuse && finding->kind == repair::Finding::Kind::kRequested)
+      logger_.error("this member cannot be refilled, and runs on", {{"error", plan.refusal.context}});
+    else if (plan.decision.action != repair::Action::kNone)
+      ETCDPP_TRY(follow(std::move(plan)));
+  }
+  // A repair from the member's own files may reveal more damage.
+  for (std::size_t repairs = 0;; ++repairs) {
+    auto opened = Member::open(member);
+    if (opened) {
+      member_ = std::move(*opened);
+      return {};
+    }
+    if (repairs == repair::kMethods.size()) return opened.error();
+    ETCDPP_TRY(follow(plan_repair(repairing, opened.error())));
+  }
 }
 
 void Server::Running::add_services(std::uint64_t seed) {
@@ -389,6 +444,7 @@ void Server::Running::serve() {
 void Server::Running::stop() {
   if (stopped_.exchange(true)) return;
   logger_.info("closing etcd server", {{"name", config_.name}, {"data-dir", config_.effective_data_dir()}});
+  if (repairs_) repairs_->stop();
   hand_over();
   std::vector<std::unique_ptr<net::Listener>> listeners;
   {

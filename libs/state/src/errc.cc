@@ -55,6 +55,7 @@ std::string message_of(Errc code) {
     case Errc::kDowngradeUnderway: return "etcdserver: cluster has a downgrade job in progress";
     case Errc::kRemovedMember: return "the member has been permanently removed from the cluster";
     case Errc::kCannotJoin: return "this member cannot join the cluster";
+    case Errc::kRefilling: return "etcdpp: this member is refilling after damage to its files; ask another member";
     case Errc::kDiverged: return "etcdpp: the data of this member differ from those of the others; ask another member, and replace this one";
     case Errc::kMalformedEntry: return "committed entry cannot be decoded";
     case Errc::kBadDataDirectory: return "data directory cannot be used";

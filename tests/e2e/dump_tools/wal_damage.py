@@ -186,7 +186,7 @@ def waldump(*arguments, seconds=60):
 
 class Server(Member):
     def __init__(self, directory, **flags):
-        super().__init__(CTL, SERVER, directory, flags)
+        super().__init__(CTL, SERVER, directory, {"--self-repair": "off"} | flags)
 
     def ctl(self, *arguments):
         code, out = super().ctl(*arguments)

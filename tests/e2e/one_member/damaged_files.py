@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""etcdppd on a damaged database or log: it repairs what a crash can leave behind, and refuses all else by the name of the file.
+"""etcdppd with --self-repair=off on a damaged database or log: it repairs what a crash can leave behind, and refuses all else by the name of the file.
 
 usage: damaged_files.py <etcdppctl> <etcdppd> [part ...]
 
@@ -16,6 +16,7 @@ from robustness import Server, copy, database_of, filled, fresh, judge_refusal, 
 from segments import frames
 
 SAMPLES = os.path.join("..", "shared", "testdata", "etcd", "c-wal-damage")
+OFF = ("--self-repair", "off")
 
 
 def used_bytes(path):
@@ -29,7 +30,7 @@ def all_is_there(server):
 
 def refused_or_served(what, directory, words, whole=all_is_there):
     """Either a clear refusal, or, where the damage hit nothing that is in use, a server that passes `whole`."""
-    server = Server(directory, wait=False)
+    server = Server(directory, *OFF, wait=False)
     if server.await_ready():
         check(f"{what}: all is there", whole(server), server.log()[-1000:])
         server.end()
@@ -78,7 +79,7 @@ def log():
             f.seek(offset + 8 + size // 2)
             byte = f.read(1)[0]
         patch(path, offset + 8 + size // 2, bytes([byte ^ 0x10]))
-        refused(f"bit flipped in record {position} of the log", directory, [os.path.basename(path), str(offset)])
+        refused(f"bit flipped in record {position} of the log", directory, [os.path.basename(path), str(offset)], *OFF)
 
     truncated = copy(source, "truncated")
     Server(truncated).end()  # so that the database has applied the whole log

@@ -63,7 +63,7 @@ def damage():
     for name, place, changed in (("flipped", offset + 2, bytes([data[offset + 2] ^ 1])), ("zeroed", offset, bytes(8))):
         directory = copy_with(name, place, changed)
         before = beginning(name)
-        member = start(directory)
+        member = start(directory, {"--self-repair": "off"})
         check(f"{name}: the member refuses", not member.ready, member.log())
         wanted = (f"at position: {offset}", "a seal proves", "member replace", "--force-truncate-wal", "--salvage")
         check(f"{name}: it says where, why, and what to do", all(part in member.log() for part in wanted), member.log())

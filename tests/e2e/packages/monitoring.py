@@ -68,6 +68,8 @@ CASES = {
         },
     ),
     "MemberDiverged": (0, {"etcdpp_state_diverged": turns(0, 1)}),
+    "MemberRepaired": (0, {"etcdpp_repair_last_timestamp_seconds": turns(0, 7200)}),
+    "RepairStalls": (10, {"etcdpp_repair_refilling": turns(0, 1), "etcdpp_repair_waiting": "0x240"}),
     "DataDiffer": (0, {"etcdpp_state_mismatches_total": turns(0, 1)}),
     "Alarm": (0, {'etcd_debugging_server_alarms{alarm_type="NOSPACE",server_id="1"}': "_x120 1x120"}),
     "DiskFull": (1, {"etcdpp_disk_full": turns(0, 2)}),

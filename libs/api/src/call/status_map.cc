@@ -46,6 +46,7 @@ StatusCode code_of(Errc e) {
     case Errc::kTimeoutConnectionLost:
     case Errc::kUnhealthyCluster:
     case Errc::kDiverged:
+    case Errc::kRefilling:
     case Errc::kDiskFull:
     case Errc::kTimeoutWaitingForApply: return StatusCode::kUnavailable;
     case Errc::kNotLeader:

@@ -35,6 +35,7 @@ std::string read_failure(const HealthSources& from) {
 /// Runs `then` in the exchange's thread, with the reason why a linearizable read failed. The reason is empty if it
 /// succeeded.
 void read_linearizable(const HealthSources& from, net::Executor& home, std::move_only_function<void(std::string failure)> then) {
+  if (from.cluster.state().refilling) return then(make_error_code(Errc::kRefilling).message());
   from.cluster.read_indexer().request(
       [&from, then = std::move(then)](base::Result<> confirmed) mutable {
         then(confirmed ? read_failure(from) : confirmed.error().message());
@@ -63,6 +64,8 @@ void health(const HealthSources& from, net::HttpExchangePtr exchange) {
   const auto serializable = request.query_values("serializable");
   const bool local = !serializable.empty() && serializable.front() == "true";
   if (from.cluster.state().diverged) return answer_health(from, *exchange, make_error_code(Errc::kDiverged).message());
+  // A probe that would restart the member asks for a local read.
+  if (from.cluster.state().refilling && !local) return answer_health(from, *exchange, make_error_code(Errc::kRefilling).message());
   // As with the alarm, a probe that would restart the member can leave this out.
   const RoomFacts room = from.cluster.state().room;
   if ((!room.ready() || room.refuses_puts) && std::ranges::find(excluded, alarm_name(AlarmKind::kNoSpace)) == excluded.end())

@@ -44,6 +44,17 @@ void collect_space(Families& families, const char* directory, const std::string&
   families.gauge("etcdpp_disk_size_bytes", "Size of the disk of the data directory, and of that of the log.", number(space.capacity), {{"directory", directory}});
 }
 
+void collect_repairs(const MemberState& state, std::uint64_t received_bytes, Families& families) {
+  const bool refilling = state.refilling;
+  families.gauge("etcdpp_repair_refilling", "1 while this member is refilled after damage to its files.", refilling);
+  families.gauge("etcdpp_repair_waiting", "1 while this member runs on with damaged files.", state.damaged);
+  families.gauge("etcdpp_repair_floor_term", "During a refill, the last term in which the old files were used; otherwise 0.", refilling ? number(state.repairs.floor_term) : 0);
+  families.gauge("etcdpp_repair_received_bytes", "During a refill, how much of the leader's database has arrived; otherwise 0.", refilling ? number(received_bytes) : 0);
+  families.gauge("etcdpp_repair_last_timestamp_seconds", "When the last repair of this data directory began; 0 if there was none.", number(state.repairs.last_milliseconds) / 1000);
+  for (const auto& [kind, count] : state.repairs.counts)
+    families.counter("etcdpp_repairs_total", "Repairs of this data directory.", number(count), {{"kind", std::string(kind)}});
+}
+
 }  // namespace
 
 std::string MetricsPage::text() const {
@@ -57,6 +68,7 @@ std::string MetricsPage::text() const {
   if (network_) collect_peers(cluster_.state().member_id, network_->numbers(), basics_.clock.now(), families);
   tls_.collect(basics_.config, own_peer_urls(cluster_), families);
   collect_guards(families);
+  collect_repairs(cluster_.state(), network_ ? network_->most_received_bytes() : 0, families);
   collect_process(families);
   for (const std::string_view name : kZeroCounters) families.counter(name, "Always 0 in this server.", 0);
   for (const std::string_view name : kZeroGauges) families.gauge(name, "Always 0 in this server.", 0);

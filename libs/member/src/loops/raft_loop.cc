@@ -41,6 +41,7 @@ void RaftLoop::tick() {
   node_.run([this] {
     const base::Instant now = ports_.clock.now();
     const base::Duration silence = now - std::exchange(last_tick_, now);
+    node_.raw().hold_back(ports_.member.diverged);
     settle_moves(now);
     propose_unsent();
     if (node_.raw().soft_state().role != raft::Role::kLeader) return;
@@ -87,6 +88,10 @@ bool RaftLoop::step() {
   if (!node_.stopped() && node_.raw().soft_state().role == raft::Role::kFollower && node_.raw().may_campaign_alone()) {
     node_.raw().campaign();
     did |= node_.step();
+  }
+  if (under_floor_ && !node_.raw().floor()) {
+    under_floor_ = false;
+    ports_.on_floor_dropped();
   }
   answers_.flush();
   return did;

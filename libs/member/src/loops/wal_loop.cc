@@ -8,11 +8,14 @@
 #include <etcdpp/base/failpoint.h>
 #include <etcdpp/base/no_space.h>
 #include <etcdpp/state/known_bugs.h>
+#include <etcdpp/wal/layout.h>
 
 namespace etcdpp::server {
 
-WalLoop::WalLoop(std::unique_ptr<wal::Wal> log, StorageAcknowledgements& acknowledgements, SnapshotStorage& snapshots, const base::Clock& clock)
+WalLoop::WalLoop(std::unique_ptr<wal::Wal> log, StorageAcknowledgements& acknowledgements, SnapshotStorage& snapshots, const base::Clock& clock,
+                 std::unique_ptr<repair::PromiseFile> promises)
     : log_(std::move(log)),
+      promises_(std::move(promises)),
       acknowledgements_(acknowledgements),
       snapshots_(snapshots),
       clock_(clock),
@@ -41,6 +44,11 @@ void WalLoop::release(wal::SnapshotMarker marker, std::function<void()> released
   awaited_ = true;
 }
 
+void WalLoop::amend(std::function<void(repair::Promises&)> change, std::function<void()> done) {
+  mailbox_.push_always(Amendment{std::move(change), std::move(done)});
+  awaited_ = true;
+}
+
 base::Result<bool> WalLoop::step() {
   awaited_ = false;
   const bool took = mailbox_.take(taken_);
@@ -51,6 +59,11 @@ base::Result<bool> WalLoop::step() {
   for (Work& work : taken_) {
     if (auto* release = std::get_if<Release>(&work)) {
       ETCDPP_TRY(write_marker(*release));
+      continue;
+    }
+    if (const auto* amendment = std::get_if<Amendment>(&work)) {
+      ETCDPP_TRY(change_promises(amendment->change));
+      if (amendment->done) amendment->done();
       continue;
     }
     ETCDPP_ASSIGN(const bool written, without_room_.empty() ? write(std::get<raft::Message>(work)) : false);
@@ -73,6 +86,7 @@ base::Result<bool> WalLoop::write(raft::Message& message) {
   } else {
     ETCDPP_TRY(log_->append({message.term, message.vote, message.commit}, message.entries));
   }
+  if (message.term != 0) written_.emplace(message.term, message.vote);
   waiting_.push_back(std::move(message.responses));
   return true;
 }
@@ -121,6 +135,7 @@ base::Result<bool> WalLoop::install(raft::Message& message) {
   if (!ready && base::is_no_space(ready.error())) return false;
   ETCDPP_TRY(ready);
   ETCDPP_FAILPOINT("raftBeforeWALSaveSnaphot");
+  ETCDPP_TRY(change_promises([](repair::Promises& promises) { promises.log_has_history = false; }));
   ETCDPP_TRY(log_->append_snapshot({metadata.index, metadata.term, metadata.conf_state}));
   ETCDPP_TRY(log_->append({message.term, message.vote, message.commit}, {}));
   ETCDPP_TRY(log_->append({}, message.entries));
@@ -153,9 +168,31 @@ base::Result<> WalLoop::sync_and_acknowledge() {
     segment_full_ = log_->needs_sync();
     ETCDPP_FAILPOINT("raftAfterSave");
   }
+  ETCDPP_TRY(keep_promises());
   for (auto& responses : waiting_) acknowledgements_.append_durable(std::move(responses));
   waiting_.clear();
   return {};
+}
+
+// The log comes first, so that a log that has less than the promises is always damaged.
+base::Result<> WalLoop::keep_promises() {
+  if (!promises_) return {};
+  const repair::Promises& kept = *promises_->promises();
+  const auto [term, vote] = written_.value_or(std::pair(kept.term, kept.vote));
+  if (term == kept.term && vote == kept.vote && log_->tail_name() == promised_segment_) return {};
+  promised_segment_ = log_->tail_name();
+  repair::Promises next = kept;
+  next.term = term;
+  next.vote = vote;
+  next.segment = wal::parse_segment_name(promised_segment_)->sequence;
+  return promises_->write(std::move(next));
+}
+
+base::Result<> WalLoop::change_promises(const std::function<void(repair::Promises&)>& change) {
+  if (!promises_) return {};
+  repair::Promises next = *promises_->promises();
+  change(next);
+  return next == *promises_->promises() ? base::Result<>() : promises_->write(std::move(next));
 }
 
 }  // namespace etcdpp::server

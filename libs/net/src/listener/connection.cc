@@ -176,8 +176,9 @@ void Connection::take(std::string_view bytes) {
 
 void Connection::take_early(std::string_view bytes) {
   first_bytes_.append(bytes);
-  if (!first_bytes_.starts_with(core_->early_request)) {
-    held_ = !core_->early_request.starts_with(first_bytes_);
+  const std::vector<std::string>& served = core_->early_requests;
+  if (std::ranges::none_of(served, [this](const std::string& early) { return first_bytes_.starts_with(early); })) {
+    held_ = std::ranges::none_of(served, [this](const std::string& early) { return early.starts_with(first_bytes_); });
     if (held_) cancel();
     return;
   }

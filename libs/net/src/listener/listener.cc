@@ -301,8 +301,8 @@ void Listener::start() {
   }
 }
 
-void Listener::start_for(std::string_view target) {
-  core_->shared->early_request = "GET " + std::string(target) + " ";
+void Listener::start_for(const std::vector<std::string_view>& targets) {
+  for (const std::string_view target : targets) core_->shared->early_requests.push_back("GET " + std::string(target));
   core_->shared->holding = true;
   core_->accept();
 }

@@ -35,7 +35,7 @@ struct ListenerCore {
   std::size_t max_connections = 0;
   std::size_t max_of_process = 0;  // 0 means no limit
   ListenerSecurity security;
-  std::string early_request;  // how a request begins that is served while `holding`; set before the start
+  std::vector<std::string> early_requests;  // how the requests begin that are served while `holding`; set before the start
   /// One for each I/O thread, which alone uses it. Empty without TLS.
   std::vector<std::unique_ptr<IncomingHandshakes>> handshakes;
 

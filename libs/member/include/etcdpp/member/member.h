@@ -44,6 +44,7 @@ namespace etcdpp::server {
 
 class AutoCompactor;
 class ProposalTimeouts;
+class PromiseKeeper;
 class Publisher;
 class Snapshotter;
 class VersionMonitor;
@@ -70,7 +71,7 @@ class Member final {
     std::function<void(const base::Error&)> on_failure;
     /// Called when raft, apply or the task loop has work from other threads, such as commits and compactions.
     std::function<void()> wake_core;
-    /// Called when the member is published, and clients may be served.
+    /// Called when the member is published and has no floor, so clients may be served.
     std::function<void()> on_ready;
     /// Called when an entry has removed this member from the cluster for ever. The process must then end.
     std::function<void()> on_removed{};
@@ -152,12 +153,15 @@ class Member final {
   void wake_core() { options_.wake_core(); }
   const config::Config& config() const { return options_.config; }
   const base::Clock& clock() const { return options_.clock; }
+  /// The members that the promises named at the start, if it began under a floor. Its database does not tell them then.
+  const std::vector<MemberRecord>& promised_members() const { return promised_members_; }
   Failure& failure() { return failure_; }
   /// The time when the task loop last ran for a tick. Unless the member hangs, that happens at every heartbeat interval.
   base::Instant last_turn() const { return base::Instant(base::Duration(last_turn_.load(std::memory_order_relaxed))); }
   const MemberState& state() const { return state_; }
   /// The data of this member differ from those of the others. It serves no clients from now on.
   void set_diverged() { state_.diverged = true; }
+  void set_damaged(bool damaged) { state_.damaged = damaged; }
   std::shared_ptr<const ClusterFacts> facts() const { return apply_loop_->facts(); }
   Proposer& proposer() { return *proposer_; }
   ReadIndexer& read_indexer() { return *read_indexer_; }
@@ -178,7 +182,7 @@ class Member final {
   void assemble_snapshot_installer();
   void assemble_snapshotter();
   void assemble_primary_lessor();
-  void assemble_tasks();
+  void assemble_tasks(const repair::Promises& promises);
   void assemble_room();
   FileRoom room_of_files() const;
   void look_at_room_soon();
@@ -204,6 +208,7 @@ class Member final {
   mvcc::Views views_;
   SharedLessor lessor_;
   Bootstrapped boot_;
+  std::vector<MemberRecord> promised_members_;
   Waiters waiters_;
   const Quota quota_;
   TaskLoop tasks_;
@@ -229,6 +234,7 @@ class Member final {
   std::unique_ptr<AutoCompactor> auto_compactor_;  // null if --auto-compaction-retention is 0
   std::unique_ptr<CommitWatch> commit_watch_;
   std::unique_ptr<ProposalTimeouts> timeouts_;
+  std::unique_ptr<PromiseKeeper> promise_keeper_;
   std::unique_ptr<Publisher> publisher_;
   std::unique_ptr<VersionMonitor> version_monitor_;
 };

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/logger.h>
@@ -89,9 +90,9 @@ class Listener {
   const ListenerSecurity& security() const;
 
   void start();
-  /// Before start(), this accepts connections, but serves only one HTTP/1 request on each, and only if it is a GET of `target`.
+  /// Before start(), this accepts connections, but serves only one HTTP/1 request on each, and only if it is a GET whose target begins with one of `targets`.
   /// All others get no byte before start(), except those of a TLS handshake.
-  void start_for(std::string_view target);
+  void start_for(const std::vector<std::string_view>& targets);
   /// Accepts no more connections. Open connections get GOAWAY, and end when their calls have ended. New calls on them
   /// are refused, and clients retry elsewhere. Returns at once.
   void drain();

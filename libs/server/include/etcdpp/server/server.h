@@ -55,8 +55,15 @@ class Server {
     /// Called within start() when the member begins to wait for others, which may take for ever. `what` says for what, such
     /// as "a majority of the cluster".
     std::function<void(std::string_view what)> on_waiting = {};
+    /// Called when the running member needs a new start to repair itself. Pass `finding` to that start. If `at_once` is false, stop()
+    /// the server first, but not within this call. Otherwise the member has failed; if the call returns, `on_failure` follows.
+    /// Without this function, only a start repairs.
+    std::function<void(const std::string& finding, bool at_once)> on_restart = {};
+    std::string finding = {};
+    /// Called within start() when a repair begins.
+    std::function<void()> on_repair = {};
   };
-  /// Opens the data directory, binds the listeners and starts the member. It serves clients as soon as it has published
+  /// Opens the data directory, repairs it if need be, binds the listeners and starts the member. It serves clients as soon as it has published
   /// itself through the log. The error is a single line that says what to do.
   static base::Result<std::unique_ptr<Server>> start(Options options);
   [[deprecated("use start(Options)")]] static base::Result<std::unique_ptr<Server>> start(

@@ -64,6 +64,7 @@ enum class Errc {
   kAnswerTooLarge,
   kDiskFull,
   kDisksFull,
+  kRefilling,
 };
 
 std::error_code make_error_code(Errc);

@@ -2,6 +2,9 @@
 
 #include <atomic>
 #include <cstdint>
+#include <string_view>
+#include <utility>
+#include <vector>
 
 #include <etcdpp/base/clock.h>
 #include <etcdpp/raft/types.h>
@@ -45,6 +48,17 @@ struct MemberState {
 
   /// The data of this member differ from those of a majority (StateComparison), so it must not serve clients any more.
   std::atomic<bool> diverged{false};
+
+  /// The member has set its files aside, and has not caught up again. It serves no clients.
+  std::atomic<bool> refilling{false};
+  /// Damage was found in its files, and it runs on until it can repair itself (RepairWatch).
+  std::atomic<bool> damaged{false};
+  /// The repairs of this data directory. They do not change after the bootstrap.
+  struct Repairs {
+    std::vector<std::pair<std::string_view, std::uint64_t>> counts{};
+    std::int64_t last_milliseconds = 0;  ///< since 1970
+    raft::Term floor_term = 0;
+  } repairs{};
 
   /// Whether disks are full, and what follows from it. RoomWatch writes it.
   std::atomic<RoomFacts> room{};

@@ -46,6 +46,8 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
     std::function<void()> on_lost_leader_ended;
     /// What another member has told about its room.
     std::function<Room(raft::NodeId)> room_of;
+    /// Called once when raft has dropped the floor with which it began.
+    std::function<void()> on_floor_dropped;
   };
 
   RaftLoop(raft::RawNode raw, std::unique_ptr<raft::MemoryStorage> storage, std::size_t inbox_bytes, Ports ports);
@@ -135,6 +137,7 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
   base::Instant leader_ended_at_{};  // when the transport reported the end with which the last succession began
   base::Instant last_tick_ = ports_.clock.now();
   std::uint64_t compacted_to_ = 0;
+  bool under_floor_ = node_.raw().floor().has_value();
   struct Move {
     raft::NodeId to;
     base::Instant deadline;

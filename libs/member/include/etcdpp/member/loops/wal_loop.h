@@ -3,6 +3,8 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <string>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -11,6 +13,7 @@
 #include <etcdpp/base/mailbox.h>
 #include <etcdpp/base/result.h>
 #include <etcdpp/raft/types.h>
+#include <etcdpp/repair/promises.h>
 #include <etcdpp/state/room.h>
 #include <etcdpp/wal/wal.h>
 
@@ -36,7 +39,8 @@ class SnapshotStorage {
 };
 
 /// Writes to disk what raft wants to be durable (hop 7 of a Put). Everything that has arrived is written to the log
-/// with one write and one fdatasync. Only then are the messages sent that depend on it.
+/// with one write and one fdatasync. Only then are the messages sent that depend on it. A new term, vote or
+/// segment also goes into the file of the promises before that.
 ///
 /// Threads: append() and release() from the raft loop; step() from one thread at a time (see docs/THREADS.md). Limit:
 /// raft hands out nothing more once its own limits are reached (uncommitted bytes, inbox), so these also limit the
@@ -45,7 +49,9 @@ class SnapshotStorage {
 /// raft takes no further entries while room() is kNone.
 class WalLoop {
  public:
-  WalLoop(std::unique_ptr<wal::Wal> log, StorageAcknowledgements& acknowledgements, SnapshotStorage& snapshots, const base::Clock& clock);
+  /// `promises` is null, or agrees with the log.
+  WalLoop(std::unique_ptr<wal::Wal> log, StorageAcknowledgements& acknowledgements, SnapshotStorage& snapshots, const base::Clock& clock,
+          std::unique_ptr<repair::PromiseFile> promises = nullptr);
 
   /// Takes a MsgStorageAppend.
   void append(raft::Message message);
@@ -53,6 +59,8 @@ class WalLoop {
   /// older segments are unlocked. Then `released` runs in the thread of step(). If a snapshot from another member has come
   /// first, which is newer, no marker is written.
   void release(wal::SnapshotMarker marker, std::function<void()> released);
+  /// Changes the promises. `done` runs in the thread of step() when that is durable. Threads: any.
+  void amend(std::function<void(repair::Promises&)> change, std::function<void()> done = {});
 
   /// Handles everything that has arrived. Returns false if there was nothing.
   base::Result<bool> step();
@@ -91,7 +99,11 @@ class WalLoop {
     wal::SnapshotMarker marker;
     std::function<void()> released;
   };
-  using Work = std::variant<raft::Message, Release>;
+  struct Amendment {
+    std::function<void(repair::Promises&)> change;
+    std::function<void()> done;
+  };
+  using Work = std::variant<raft::Message, Release, Amendment>;
 
   /// Whether this message must not wait for the next one.
   bool is_awaited(const raft::Message& message);
@@ -100,10 +112,13 @@ class WalLoop {
   base::Result<bool> install(raft::Message& message);
   base::Result<> write_marker(Release& release);
   base::Result<> sync_and_acknowledge();
+  base::Result<> keep_promises();
+  base::Result<> change_promises(const std::function<void(repair::Promises&)>& change);
   /// Returns whether it has written a seal.
   base::Result<bool> seal_if_due();
 
   const std::unique_ptr<wal::Wal> log_;
+  const std::unique_ptr<repair::PromiseFile> promises_;
   StorageAcknowledgements& acknowledgements_;
   SnapshotStorage& snapshots_;
   const base::Clock& clock_;
@@ -129,6 +144,9 @@ class WalLoop {
   raft::Index least_commit_ = 0;
   std::vector<std::vector<raft::Message>> waiting_;
   raft::Index installed_index_ = 0;
+  /// The last term and vote that were given to the log, unless there was none since the start.
+  std::optional<std::pair<raft::Term, raft::NodeId>> written_;
+  std::string promised_segment_ = log_->tail_name();
 };
 
 }  // namespace etcdpp::server

@@ -1,0 +1,78 @@
+#include "kept_promises.h"
+
+#include <fmt/format.h>
+
+#include <etcdpp/repair/errc.h>
+#include <etcdpp/wal/layout.h>
+#include <etcdpp/wal/remains.h>
+
+namespace etcdpp::server {
+
+namespace {
+
+bool is_forced(const config::Config& config) {
+  return config.force_truncate_wal || config.force_new_cluster;
+}
+
+bool accepts_losses(const config::Config& config) {
+  return is_forced(config) || config.unsafe_no_fsync;
+}
+
+base::Error behind_promises(const config::Config& config, const std::string& has, const std::string& had) {
+  return base::Error(
+      repair::Errc::kLogBehindPromises,
+      fmt::format("the log in {} ends with {}, but {} records {}; restore the whole log, or accept the "
+                  "loss, which may include acknowledged writes, with --force-truncate-wal",
+                  config.effective_wal_dir(), has, repair::promises_path(config.effective_data_dir()), had));
+}
+
+}  // namespace
+
+base::Result<repair::Promises> promises_of(const BootstrapOptions& options, const wal::Metadata& owner) {
+  ETCDPP_ASSIGN(const auto stored, repair::read_promises(options.env, options.config.effective_data_dir()));
+  if (stored && stored->member_id == owner.node_id && stored->cluster_id == owner.cluster_id) return *stored;
+  return repair::Promises{.member_id = owner.node_id, .cluster_id = owner.cluster_id};
+}
+
+base::Result<> check_segment(const BootstrapOptions& options, const repair::Promises& promises) {
+  if (promises.segment == 0 || accepts_losses(options.config)) return {};
+  ETCDPP_ASSIGN(const std::uint64_t newest, wal::newest_segment(options.env, options.config.effective_wal_dir()));
+  if (newest >= promises.segment) return {};
+  return behind_promises(options.config, fmt::format("segment {:x}", newest),
+                         fmt::format("segment {:x}", promises.segment));
+}
+
+base::Result<> check_hard_state(const BootstrapOptions& options, const repair::Promises& promises, wal::Wal& log,
+                                raft::HardState& state) {
+  if (!promises.exceed(state)) return {};
+  if (!accepts_losses(options.config))
+    return behind_promises(options.config, fmt::format("term {} and vote {:x}", state.term, state.vote),
+                           fmt::format("term {} and vote {:x}", promises.term, promises.vote));
+  if (state.empty()) return {};  // the member begins again with its first entries
+  state.term = promises.term;
+  state.vote = promises.vote;
+  return log.save(state, {});
+}
+
+base::Result<> record_promises(const BootstrapOptions& options, repair::Promises promises, Bootstrapped& boot) {
+  const config::Config& config = options.config;
+  const raft::HardState state = boot.raft_storage->hard_state();
+  promises.term = state.term;
+  promises.vote = state.vote;
+  promises.segment = wal::parse_segment_name(boot.log->tail_name())->sequence;
+  promises.wal_dir = config.wal_dir;
+  if (is_forced(config) || config.force_skip_entry != 0) promises.log_has_history = false;
+  if (auto members = members_to_promise(boot.applied->membership, boot.member_id); members && !promises.floor)
+    promises.members = *std::move(members);
+  ETCDPP_ASSIGN(boot.promises, repair::PromiseFile::open(options.env, config.effective_data_dir()));
+  return boot.promises->write(std::move(promises));
+}
+
+std::optional<std::vector<MemberRecord>> members_to_promise(const Membership& membership, std::uint64_t self) {
+  if (!membership.find(self)) return std::nullopt;
+  std::vector<MemberRecord> members;
+  for (const auto& [id, member] : membership.members()) members.emplace_back(member).client_urls.clear();
+  return members;
+}
+
+}  // namespace etcdpp::server

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include <etcdpp/base/result.h>
+#include <etcdpp/datadir/bootstrap.h>
+#include <etcdpp/repair/promises.h>
+#include <etcdpp/wal/wal.h>
+
+namespace etcdpp::server {
+
+/// How a start compares the log with the promises, and writes them anew.
+
+/// The stored promises if they belong to the owner of the log, and otherwise new ones.
+base::Result<repair::Promises> promises_of(const BootstrapOptions& options, const wal::Metadata& owner);
+
+/// Refuses a log that has lost its newest segment. Call it before the log is opened, which may begin a segment.
+base::Result<> check_segment(const BootstrapOptions& options, const repair::Promises& promises);
+/// Refuses a log that has lost a term or a vote. If the operator has accepted losses, the log gets both again.
+base::Result<> check_hard_state(const BootstrapOptions& options, const repair::Promises& promises, wal::Wal& log,
+                                raft::HardState& state);
+
+/// Brings the promises up to the log of `boot`, and writes them to Bootstrapped::promises.
+base::Result<> record_promises(const BootstrapOptions& options, repair::Promises promises, Bootstrapped& boot);
+
+}  // namespace etcdpp::server

@@ -1,0 +1,74 @@
+#include "repair_advice.h"
+
+#include <fmt/format.h>
+
+#include <etcdpp/base/bytes.h>
+#include <etcdpp/base/rfc3339.h>
+#include <etcdpp/base/shell_command.h>
+
+namespace etcdpp::server {
+
+namespace {
+
+std::string command_to_recover(const config::Config& config) {
+  return base::ShellCommand("etcdppctl").word("recover").word("--dry-run").path(config.effective_data_dir()).text();
+}
+
+/// The way that needs no repair.
+std::string way_by_hand(const config::Config& config, const repair::Examination& found) {
+  if (!found.facts.has_other_voters)
+    return fmt::format("`{}` shows what a new data directory would get from these files, and how to make it",
+                       command_to_recover(config));
+  const std::uint64_t id = found.promises.member_id;
+  base::ShellCommand replace("etcdppctl");
+  replace.word("member").word("replace").word(id != 0 ? base::hex(id) : config.name);
+  return fmt::format("while a majority of the others serves, run `{}` against them, and start as it shows",
+                     replace.text());
+}
+
+}  // namespace
+
+std::string repair_advice(const config::Config& config, repair::Reason reason, const repair::Examination& found) {
+  const std::string by_hand = way_by_hand(config, found);
+  switch (reason) {
+    case repair::Reason::kNone:
+      return "Next step: " + by_hand;
+    case repair::Reason::kLogDirectoryAbsent:
+      if (found.promises.wal_dir != config.wal_dir)
+        return found.promises.wal_dir.empty()
+                   ? "The last start had no --wal-dir, so leave that flag out"
+                   : "The last start had --wal-dir " + base::shell_word(found.promises.wal_dir) + ", so give that flag";
+      return fmt::format(
+          "Nothing is repaired, because the disk of {} may only not be mounted: mount it. If it is lost: {}",
+          config.effective_wal_dir(), by_hand);
+    case repair::Reason::kForeignFiles:
+      return "Nothing is repaired, because the directory has files of etcd or of another member. If the right files "
+             "are lost: " +
+             by_hand;
+    case repair::Reason::kForced:
+      return "Nothing is repaired with --force-truncate-wal or --force-new-cluster: start without them, or: " + by_hand;
+    case repair::Reason::kOff:
+      return "With --self-repair=refill, the member repairs itself, and keeps the old files. Otherwise: " + by_hand;
+    case repair::Reason::kOnlyVoter:
+      return "No other voter is known that could refill this member: " + by_hand;
+    case repair::Reason::kPromisesUnknown:
+      return "The member no longer knows its votes, so it needs a new id: " + by_hand;
+    case repair::Reason::kTooOften:
+      return fmt::format(
+          "The member was refilled at {}, and is damaged again, so its disk may be failing. Check the disk, and start "
+          "once with --self-repair-interval=0s. Otherwise: {}",
+          base::rfc3339(found.promises.tally(repair::Method::kRefill).last_milliseconds), by_hand);
+    case repair::Reason::kNoMajority:
+      return fmt::format(
+          "The other voter alone cannot refill this member. Stop it too, and add its data directory to `{}`",
+          command_to_recover(config));
+    case repair::Reason::kNoRoom:
+      return fmt::format(
+          "A repair keeps the old files, and the disk of {} has no room for new ones beside them: make room, and start "
+          "again. Otherwise: {}",
+          found.facts.room_for_log ? config.effective_data_dir() : config.effective_wal_dir(), by_hand);
+  }
+  return by_hand;
+}
+
+}  // namespace etcdpp::server

@@ -1,0 +1,72 @@
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include <etcdpp/base/env.h>
+#include <etcdpp/base/guarded.h>
+#include <etcdpp/member/ports/low_priority_threads.h>
+#include <etcdpp/net/http1.h>
+#include <etcdpp/net/tls.h>
+#include <etcdpp/repair/finding.h>
+
+namespace etcdpp::server {
+
+class Member;
+class Questions;
+
+/// Decides when a member that still runs may stop for a repair. The repair itself is made by the next start.
+///
+/// It waits until the other voters are a sound majority, and no other member refills. So the reboot of a neighbour
+/// stops nothing, and one bug cannot empty all members. A member that waits does not count as sound.
+///
+/// Threads: report() from any; the rest in that of the owner. A thread of its own exists only while there is work.
+class RepairWatch {
+ public:
+  struct Ports {
+    Member& member;
+    base::Env& env;
+    std::shared_ptr<net::Tls> tls;
+    /// Stops the member in order, and starts it again with this finding. It is null if the owner cannot do that.
+    std::function<void(const repair::Finding&)> restart;
+    /// How much of a database has arrived.
+    std::function<std::uint64_t()> received_bytes;
+  };
+  explicit RepairWatch(Ports ports) : ports_(std::move(ports)) {}
+  RepairWatch(const RepairWatch&) = delete;
+  RepairWatch& operator=(const RepairWatch&) = delete;
+  ~RepairWatch() { stop(); }
+
+  /// Answers the question of other members about the condition of this one.
+  void add_endpoint(net::HttpServer& peer_port);
+  /// Tells the progress of a refill in the log. Call it when the member's threads run.
+  void start();
+  /// It can be called again.
+  void stop();
+
+  /// Tells of damage, or asks for a refill, and returns at once. The error says why no repair will come; a reason that
+  /// only the files show goes to the log. The member then runs on. A second finding is ignored while one waits.
+  base::Result<> report(repair::Finding finding);
+
+ private:
+  void pursue(const repair::Finding& finding);
+  /// Lets a new entry follow the damage, and brings the database up to it. The old log is then not needed.
+  void leave_damage_behind();
+  /// Why this member must not stop now. Empty if it may.
+  std::string objection(Questions& questions) const;
+  /// Returns false after stop().
+  bool rest(base::Duration time);
+
+  const Ports ports_;
+  std::atomic<bool> pursuing_{false};
+  std::mutex mutex_;
+  std::condition_variable woken_;
+  bool stopped_ ETCDPP_GUARDED_BY(mutex_) = false;
+  LowPriorityThreads threads_{"repair"};
+};
+
+}  // namespace etcdpp::server

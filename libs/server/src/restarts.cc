@@ -1,0 +1,52 @@
+#include "restarts.h"
+
+#include <array>
+#include <string>
+#include <utility>
+
+#include <etcdpp/datadir/self_repair.h>
+#include <etcdpp/raft/errc.h>
+
+namespace etcdpp::server {
+
+namespace {
+
+using FindingKind = repair::Finding::Kind;
+
+constexpr std::array<std::pair<FindingKind, std::string_view>, 4> kFindingPrefixes = {{
+    {FindingKind::kDatabase, "database: "},
+    {FindingKind::kLog, "log: "},
+    {FindingKind::kRequested, "requested: "},
+    {FindingKind::kRolledBack, "rolled back: "},
+}};
+
+std::string encode_finding(const repair::Finding& finding) {
+  for (const auto& [kind, prefix] : kFindingPrefixes)
+    if (kind == finding.kind) return std::string(prefix) + finding.what;
+  return {};
+}
+
+}  // namespace
+
+std::function<void(const base::Error&)> restart_or_fail(const Server::Options& options) {
+  return [mode = options.config.self_repair, restart = options.on_restart,
+          fail = options.on_failure](const base::Error& error) {
+    if (restart && mode != "off" && shows_damage(error)) restart({}, true);
+    if (restart && mode == "replace" && error.code == raft::Errc::kLostEntries)
+      restart(encode_finding({FindingKind::kRolledBack, error.message()}), true);
+    if (fail) fail(error);
+  };
+}
+
+std::function<void(const repair::Finding&)> restart_in_order(const Server::Options& options) {
+  if (!options.on_restart) return nullptr;
+  return [restart = options.on_restart](const repair::Finding& finding) { restart(encode_finding(finding), false); };
+}
+
+std::optional<repair::Finding> decode_finding(std::string_view text) {
+  for (const auto& [kind, prefix] : kFindingPrefixes)
+    if (text.starts_with(prefix)) return repair::Finding{kind, std::string(text.substr(prefix.size()))};
+  return std::nullopt;
+}
+
+}  // namespace etcdpp::server
