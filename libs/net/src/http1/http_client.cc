@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "basics/ascii.h"
 #include "client_connection.h"
 #include "dial/dial.h"
 #include "dial/outgoing_handshake.h"
@@ -90,7 +91,9 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
   std::string pool_address() const { return server_.secure ? "tls " + server_.address : server_.address; }
 
   void write_head(const OutgoingRequest& request) {
-    head_ = request.method + " " + request.target + " HTTP/1.1\r\nHost: " + server_.authority() + "\r\n";
+    head_ = request.method + " " + request.target + " HTTP/1.1\r\n";
+    if (std::ranges::none_of(request.headers, [](const auto& header) { return equal_ignoring_case(header.first, "host"); }))
+      head_.append("Host: " + server_.authority() + "\r\n");
     for (const auto& [name, value] : request.headers) head_.append(name).append(": ").append(value).append("\r\n");
     std::size_t length = request.body.size();
     for (const SharedPiece& piece : request.shared) length += piece.size();

@@ -31,7 +31,7 @@ struct ClientTimeouts {
 struct OutgoingRequest {
   std::string method = "GET";
   std::string target = "/";
-  HttpHeaders headers{};  ///< Host, Content-Length and Transfer-Encoding are added.
+  HttpHeaders headers{};  ///< Content-Length and Transfer-Encoding are added, and Host unless it is here.
   /// The complete body, unless `streamed` is set: first `body`, then `shared`, which is not copied.
   std::string body{};
   std::vector<SharedPiece> shared{};
