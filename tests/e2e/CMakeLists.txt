@@ -12,6 +12,11 @@ endforeach()
 set_property(TEST etcdppctl_e2e readme_session cluster_view bad_calls bad_flags operator_view backup_page released_data
   APPEND PROPERTY LABELS quick)
 
+# The build fetches MinIO, so that no test has to wait for it.
+add_test(NAME minio_fetched COMMAND python3 "${CMAKE_CURRENT_SOURCE_DIR}/support/buckets.py")
+set_tests_properties(minio_fetched PROPERTIES
+  TIMEOUT 1800 LABELS "e2e;compiles" SKIP_RETURN_CODE 77 ENVIRONMENT "BIN=${CMAKE_BINARY_DIR}/bin")
+
 # These keep two processors busy.
 set_tests_properties(hostile_http greedy_clients many_lists tls_floods same_as_etcdctl PROPERTIES PROCESSORS 2)
 # It checks that a busy leader is not deposed, so nothing else may keep the leader from running.

@@ -38,6 +38,8 @@ ROOMS = {
     "credentials": {"base", "config", "keys"},
     "audit": {"base", "proto"},
     "net": {"base", "keys"},
+    "packing": {"base"},
+    "objects": {"base", "net", "packing"},
     "gateway": {"base", "proto", "net"},
     "relay": {"base", "net"},
     "proxy": {"base", "proto", "net"},
@@ -75,6 +77,8 @@ FOREIGN = {
     "a JSON library": (r"nlohmann/", ("libs/inspect/src", "libs/config/src", "libs/kubernetes/src", "libs/console/src", "tools", "tests", "bench",
                                       "libs/credentials/src", "libs/proxy/src", "libs/repair/src", "libs/state/src", "libs/peering/src", "libs/api/src")),
     "CLI11": (r"CLI/", ("tools", "tests", "bench")),
+    "zstd": (r"zstd\.h", ("libs/packing/src",)),
+    "Expat": (r"expat\.h", ("libs/objects/src",)),
     "libyaml": (r"yaml\.h", ("libs/config/src", "tests")),
 }
 

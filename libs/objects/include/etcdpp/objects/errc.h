@@ -1,0 +1,24 @@
+#pragma once
+
+#include <system_error>
+
+namespace etcdpp::objects {
+
+/// Why a store has failed. The context names the bucket, the object and the server's reason, and never a secret.
+/// A directory also fails with the errors of the system.
+enum class Errc {
+  kBadName = 1,  // the address of a bucket or the name of an object is malformed
+  kBadSettings,  // the variables or files of AWS cannot be used, or have no credentials
+  kNotFound,     // there is no such object
+  kRefused,      // the server has refused, and would do so again
+  kUnavailable,  // the server was away or has failed, in every attempt
+  kChanged,      // the object was replaced while it was read
+  kCancelled,    // StoreOptions::cancelled has returned true
+};
+
+std::error_code make_error_code(Errc code);
+
+}  // namespace etcdpp::objects
+
+template <>
+struct std::is_error_code_enum<etcdpp::objects::Errc> : std::true_type {};

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <etcdpp/base/result.h>
+#include <etcdpp/objects/store.h>
+
+#include "xml.h"
+
+namespace etcdpp::objects {
+
+/// What the answers of S3 and STS mean. These functions are pure, and any bytes may be in an answer.
+
+/// The error for an answer that is no success. Its code is kUnavailable if another attempt may succeed. Its context
+/// has the status, the server's reason without `secrets`, and advice.
+base::Error error_of_answer(unsigned status, const XmlElement& document, const std::vector<std::string>& secrets);
+
+/// An answer to ListObjectsV2.
+struct ListPage {
+  /// With their whole keys.
+  std::vector<Object> objects{};
+  /// It is empty on the last page.
+  std::string next_token{};
+};
+/// The result is empty if the page is malformed.
+std::optional<ListPage> read_list_page(const XmlElement& document);
+
+std::optional<std::uint64_t> parse_size(std::string_view text);
+
+}  // namespace etcdpp::objects

@@ -1,0 +1,120 @@
+#include "client.h"
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+#include <etcdpp/objects/errc.h>
+
+#include "answers.h"
+
+namespace etcdpp::objects {
+namespace {
+
+constexpr base::Duration kFirstPause = std::chrono::milliseconds(100);
+constexpr base::Duration kLongestPause = std::chrono::seconds(20);
+
+std::string region_named_by(const Answer& answer) {
+  const std::string header = answer.response.header("x-amz-bucket-region");
+  // MinIO names its region in every error.
+  const bool is_about_region = answer.document["Code"].text == "AuthorizationHeaderMalformed";
+  return header.empty() && is_about_region ? answer.document["Region"].text : header;
+}
+
+bool may_have_expired(const Answer& answer) {
+  const std::string& code = answer.document["Code"].text;
+  return answer.response.status == 403 || code == "ExpiredToken" || code == "InvalidToken" ||
+         code == "TokenRefreshRequired";
+}
+
+}  // namespace
+
+BucketClient::BucketClient(std::string bucket, Settings settings, std::unique_ptr<Http> http, StoreOptions options)
+    : bucket_(std::move(bucket)),
+      settings_(std::move(settings)),
+      options_(std::move(options)),
+      http_(std::move(http)),
+      credentials_(settings_, options_, *http_) {}
+
+base::Result<Answer> BucketClient::call(const Request& request) {
+  for (unsigned failures = 1;; ++failures) {
+    auto answer = attempt(request);
+    if (answer) return answer;
+    ETCDPP_TRY(pause_after(answer.error(), failures));
+  }
+}
+
+base::Result<Answer> BucketClient::attempt(const Request& request) {
+  auto answer = send_corrected(request);
+  // The errors of a receiver are not about the request.
+  if (answer || answer.error().code.category() != make_error_code(Errc::kRefused).category()) return answer;
+  const auto listed = request.query.find("prefix");
+  const std::string what = listed != request.query.end() ? "listing " + address(listed->second)
+                                                         : request.method + ' ' + address(request.key);
+  const std::string& why = answer.error().context;
+  return base::Error(answer.error().code, what + " at " + endpoint().url() + (why.empty() ? "" : ": " + why));
+}
+
+base::Result<Answer> BucketClient::send_corrected(const Request& request) {
+  ETCDPP_ASSIGN(Credentials credentials, credentials_.get(clock_.wall_milliseconds()));
+  for (bool moved = false, renewed = false;;) {
+    Answer answer;
+    ETCDPP_ASSIGN(answer.response, send(request, credentials));
+    answer.document = parse_xml(answer.response.body).value_or(XmlElement());
+    if (answer.response.succeeded() && answer.document.name != "Error") {
+      if (request.document.empty() || answer.document.name == request.document) return answer;
+      return base::Error(Errc::kUnavailable, "the answer is incomplete, or not one of S3");
+    }
+    if (const std::string region = region_named_by(answer);
+        is_region(region) && region != settings_.region && !std::exchange(moved, true)) {
+      settings_.region = region;
+      continue;
+    }
+    if (may_have_expired(answer) && !std::exchange(renewed, true)) {
+      credentials_.forget();
+      ETCDPP_ASSIGN(const Credentials newest, credentials_.get(clock_.wall_milliseconds()));
+      if (std::exchange(credentials, newest) != newest) continue;
+    }
+    return error_of_answer(answer.response.status, answer.document, {credentials.secret, credentials.session_token});
+  }
+}
+
+base::Result<Response> BucketClient::send(const Request& request, const Credentials& credentials) {
+  const Endpoint server = endpoint();
+  std::string path = server.path;
+  if (!request.key.empty() || path.empty()) path += '/' + uri_encoded(request.key, "/");
+  const std::string query = query_text(request.query);
+  Headers headers = request.headers;
+  headers["host"] = server.authority;
+  // A bucket with Object Lock demands it, and some servers check no other hash.
+  if (request.method == "PUT")
+    if (std::string md5 = content_md5(request.body.view()); !md5.empty()) headers["content-md5"] = std::move(md5);
+  sign({request.method, path, query, request.body.view()}, credentials, settings_.region, clock_.wall_milliseconds(),
+       headers);
+  headers["user-agent"] = "etcdpp";
+  return http_->send({.server = server,
+                      .method = request.method,
+                      .target = query.empty() ? path : path + '?' + query,
+                      .headers = std::move(headers),
+                      .body = request.body,
+                      .receiver = request.receiver,
+                      .cancelled = request.cancelled ? request.cancelled : options_.cancelled});
+}
+
+base::Result<> BucketClient::pause_after(const base::Error& error, unsigned failures) {
+  if (error.code != Errc::kUnavailable) return error;
+  if (failures >= settings_.attempts)
+    return base::Error(error.code,
+                       error.context + (failures > 1 ? " (" + std::to_string(failures) + " attempts)" : ""));
+  // Half of the pause is random, so that the clients of a busy server do not all return together.
+  const base::Duration half =
+      std::min<base::Duration>(kFirstPause * (1 << std::min(failures - 1, 16u)), kLongestPause) / 2;
+  const base::Instant end = clock_.now() + half + base::Duration(random_.below(half.count()));
+  while (clock_.now() < end) {
+    if (options_.cancelled()) return base::Error(Errc::kCancelled, error.context);
+    std::this_thread::sleep_for(std::min(kCancelCheck, end - clock_.now()));
+  }
+  return {};
+}
+
+}  // namespace etcdpp::objects

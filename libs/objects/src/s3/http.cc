@@ -1,0 +1,102 @@
+#include "http.h"
+
+#include <algorithm>
+#include <cctype>
+#include <optional>
+#include <utility>
+
+#include <etcdpp/base/logger.h>
+#include <etcdpp/net/http_client.h>
+#include <etcdpp/net/tls.h>
+#include <etcdpp/objects/errc.h>
+
+namespace etcdpp::objects {
+namespace {
+
+constexpr std::size_t kLargestAnswer = 8u << 20;
+constexpr net::ClientTimeouts kBucketTimeouts{
+    .connect = std::chrono::seconds(10), .read = std::chrono::seconds(30), .write = std::chrono::seconds(30)};
+
+class Reception final : public net::HttpClientHandler {
+ public:
+  explicit Reception(const Receiver& receiver) : receiver_(receiver) {}
+
+  void on_head(unsigned status, const net::HttpHeaders& headers) override {
+    response_.status = status;
+    for (auto [name, value] : headers) {
+      std::ranges::transform(name, name.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+      response_.headers.emplace(std::move(name), std::move(value));
+    }
+  }
+  void on_body(std::string_view bytes) override {
+    if (result) return;
+    if (receiver_ && response_.succeeded()) {
+      if (const auto taken = receiver_(response_, bytes); !taken) result.emplace(taken.error());
+    } else if (response_.body.size() + bytes.size() > kLargestAnswer) {
+      result.emplace(base::Error(Errc::kUnavailable, "the answer is too long"));
+    } else {
+      response_.body += bytes;
+    }
+  }
+  void on_end() override {
+    if (!result) result.emplace(std::move(response_));
+  }
+  void on_failed(const std::string& why) override {
+    const bool distrust = why.starts_with(net::HttpClient::kTlsFailed) && why.contains("certificate");
+    if (!result) result.emplace(base::Error(distrust ? Errc::kBadSettings : Errc::kUnavailable, why));
+  }
+
+  std::optional<base::Result<Response>> result;
+
+ private:
+  const Receiver& receiver_;
+  Response response_;
+};
+
+class SocketHttp final : public Http {
+ public:
+  explicit SocketHttp(std::string ca_bundle) : ca_bundle_(std::move(ca_bundle)) {}
+
+  base::Result<Response> send(const HttpCall& call) override {
+    if (call.server.secure && !secure_) {
+      auto tls = net::Tls::load({.trusted = {ca_bundle_, "AWS_CA_BUNDLE"}}, base::null_logger());
+      if (!tls) return base::Error(Errc::kBadSettings, tls.error().message());
+      secure_.emplace(thread_, *std::move(tls));
+    }
+    // The loop has stood still since the last request. It must learn the time, and which connections were closed.
+    thread_.step({});
+    Reception reception(call.receiver);
+    net::OutgoingRequest request{.method = call.method,
+                                 .target = call.target,
+                                 .headers = {call.headers.begin(), call.headers.end()},
+                                 .timeouts = kBucketTimeouts};
+    if (call.body.size() > 0) request.shared.push_back(call.body);
+    auto running = (call.server.secure ? *secure_ : plain_).send(call.server.url(), std::move(request), reception);
+    while (!reception.result && !call.cancelled()) thread_.step(kCancelCheck);
+    running.reset();
+    // This closes the socket of a request that was given up.
+    thread_.step({});
+    if (!reception.result) return base::Error(Errc::kCancelled);
+    return *std::move(reception.result);
+  }
+
+ private:
+  const std::string ca_bundle_;
+  const base::SystemClock clock_{};
+  net::IoThread thread_{0, clock_};
+  net::HttpClient plain_{thread_};
+  std::optional<net::HttpClient> secure_;
+};
+
+}  // namespace
+
+std::string Response::header(const std::string& name) const {
+  const auto found = headers.find(name);
+  return found != headers.end() ? found->second : "";
+}
+
+std::unique_ptr<Http> make_http(const std::string& ca_bundle) {
+  return std::make_unique<SocketHttp>(ca_bundle);
+}
+
+}  // namespace etcdpp::objects

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include <etcdpp/base/bytes.h>
+#include <etcdpp/base/clock.h>
+#include <etcdpp/base/result.h>
+#include <etcdpp/net/shared_piece.h>
+
+#include "addresses.h"
+#include "signature.h"
+
+namespace etcdpp::objects {
+
+struct Response {
+  unsigned status = 0;
+  Headers headers{};
+  std::string body{};
+
+  bool succeeded() const { return status / 100 == 2; }
+  /// The value, or "".
+  std::string header(const std::string& name) const;
+};
+
+/// Gets the body of a successful response in pieces. An error ends the request, and is its result.
+using Receiver = std::function<base::Result<>(const Response& head, base::BytesView piece)>;
+
+struct HttpCall {
+  Endpoint server;
+  std::string method;
+  std::string target;
+  Headers headers;
+  net::SharedPiece body;
+  /// Without one, the body is collected, up to 8 MiB.
+  Receiver receiver;
+  std::function<bool()> cancelled;
+};
+
+/// Makes one request at a time in the caller's thread, and keeps the connection for the next one. A server may be
+/// silent for 30 s. Errors: kUnavailable; kBadSettings if its certificate is not trusted; kCancelled.
+class Http {
+ public:
+  virtual ~Http() = default;
+  virtual base::Result<Response> send(const HttpCall& call) = 0;
+};
+
+/// `ca_bundle` is as in Settings.
+std::unique_ptr<Http> make_http(const std::string& ca_bundle);
+
+/// The time between two questions whether a call is cancelled.
+inline constexpr base::Duration kCancelCheck = std::chrono::milliseconds(50);
+
+}  // namespace etcdpp::objects

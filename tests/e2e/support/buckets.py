@@ -1,0 +1,211 @@
+"""A real MinIO on loopback, and a proxy before it that misbehaves on demand. As a program, this only fetches MinIO."""
+
+import fcntl
+import hashlib
+import hmac
+import http.client
+import http.server
+import os
+import re
+import shutil
+import ssl
+import subprocess
+import sys
+import threading
+import time
+import urllib.parse
+from contextlib import suppress
+from pathlib import Path
+
+from member import ENV, free_port, read, wait_until
+
+PACKAGE = "minio-server=2025.01.20"
+KEY, SECRET = "test-key", "test/secret+sesame"
+REGION = "test-region"
+BUCKET = "tests"
+
+
+def skip(why):
+    print(f"SKIPPED: the tests with a bucket, because {why}", flush=True)
+    sys.exit(77)
+
+
+def minio_program():
+    """That in PATH, or conda-forge's, which is fetched once into the build directory."""
+    if found := shutil.which("minio"):
+        return found
+    build = Path(os.environ.get("BIN") or Path(__file__).resolve().parents[3] / "build/release/bin").parent
+    prefix = build / "minio"
+    with open(build / "minio.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (prefix / "complete").exists():
+            if not shutil.which("micromamba"):
+                skip("neither minio nor micromamba is in PATH")
+            shutil.rmtree(prefix, ignore_errors=True)
+            command = ["micromamba", "create", "-qy", "-p", prefix, "--override-channels", "-c", "conda-forge", PACKAGE]
+            done = subprocess.run(command, capture_output=True, text=True, check=False)
+            if done.returncode != 0:
+                skip(f"micromamba cannot install {PACKAGE}: {done.stderr[-300:]}")
+            (prefix / "complete").touch()
+    return prefix / "bin/minio"
+
+
+def signed(method, host, path, query, body, service):
+    """The headers of AWS's Signature Version 4."""
+    now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    headers = {"host": host, "x-amz-content-sha256": hashlib.sha256(body).hexdigest(), "x-amz-date": now}
+    names, scope = ";".join(headers), f"{now[:8]}/{REGION}/{service}/aws4_request"
+    lines = [method, path, query, *(f"{n}:{v}" for n, v in headers.items()), "", names, headers["x-amz-content-sha256"]]
+    text = f"AWS4-HMAC-SHA256\n{now}\n{scope}\n" + hashlib.sha256("\n".join(lines).encode()).hexdigest()
+    key = f"AWS4{SECRET}".encode()
+    for part in (*scope.split("/"), text):
+        key = hmac.digest(key, part.encode(), "sha256")
+    fields = f"Credential={KEY}/{scope}, SignedHeaders={names}, Signature={key.hex()}"
+    return headers | {"authorization": f"AWS4-HMAC-SHA256 {fields}"}
+
+
+def fields(name, document):
+    return re.findall(f"<{name}>(.*?)</{name}>", document.decode())
+
+
+class Minio:
+    """It has the bucket BUCKET. `env` leads programs to it, and to nothing of the caller's."""
+
+    def __init__(self, folder):
+        program, self.port = minio_program(), free_port()
+        clean = {k: v for k, v in ENV.items() if not k.startswith(("AWS_", "MINIO_", "ETCDPP_S3", "ETCDPP_BACKUP"))}
+        clean["HOME"] = str(folder)
+        self.env = clean | {
+            "AWS_ENDPOINT_URL": f"http://127.0.0.1:{self.port}",
+            "AWS_REGION": REGION,
+            "AWS_ACCESS_KEY_ID": KEY,
+            "AWS_SECRET_ACCESS_KEY": SECRET,
+        }
+        settings = {
+            "MINIO_UPDATE": "off",
+            "MINIO_BROWSER": "off",
+            "MINIO_ROOT_USER": KEY,
+            "MINIO_ROOT_PASSWORD": SECRET,
+            "MINIO_SITE_REGION": REGION,
+            "MINIO_DOMAIN": "localhost",
+            # Otherwise it refuses a disk that it takes for the system's.
+            "MINIO_CI_CD": "on",
+        }
+        self.log = Path(folder) / "minio.log"
+        with open(self.log, "wb") as log:
+            command = [program, "server", Path(folder) / "minio", "--address", f"127.0.0.1:{self.port}"]
+            self.process = subprocess.Popen(command, stdout=log, stderr=log, env=clean | settings)
+
+    def __enter__(self):
+        def has_bucket():
+            with suppress(OSError):
+                return self.request("PUT", "")[0] in (200, 409)
+
+        if not wait_until("MinIO makes a bucket", has_bucket, 180, lambda: read(self.log)):
+            self.__exit__()
+            sys.exit(1)
+        return self
+
+    def __exit__(self, *_):
+        self.process.kill()
+        self.process.wait()
+
+    def send(self, method, target, body, headers):
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=120)
+        try:
+            connection.request(method, target, body, headers)
+            response = connection.getresponse()
+            return response.status, response.read(), dict(response.getheaders())
+        finally:
+            connection.close()
+
+    def request(self, method, key, body=b"", query=()):
+        path = urllib.parse.quote(f"/{BUCKET}/{key}")
+        text = urllib.parse.urlencode(sorted(dict(query).items()))
+        headers = signed(method, f"127.0.0.1:{self.port}", path, text, body, "s3")
+        return self.send(method, f"{path}?{text}", body, headers)
+
+    def put(self, key, body):
+        assert self.request("PUT", key, body)[0] == 200
+
+    def get(self, key):
+        status, body, _ = self.request("GET", key)
+        return body if status == 200 else None
+
+    def keys(self, prefix=""):
+        return fields("Key", self.request("GET", "", query={"list-type": 2, "prefix": prefix})[1])
+
+    def unfinished_uploads(self):
+        return fields("UploadId", self.request("GET", "", query={"uploads": ""})[1])
+
+    def temporary_credentials(self):
+        """The element Credentials, as MinIO's own STS gives it."""
+        body = b"Action=AssumeRole&Version=2011-06-15"
+        headers = signed("POST", f"127.0.0.1:{self.port}", "/", "", body, "sts")
+        answer = self.send("POST", "/", body, headers | {"content-type": "application/x-www-form-urlencoded"})[1]
+        return re.search(b"<Credentials>.*</Credentials>", answer, re.S).group()
+
+
+class Exchange(http.server.BaseHTTPRequestHandler):
+    """A request at the Proxy."""
+
+    protocol_version = "HTTP/1.1"
+
+    def serve(self):
+        self.body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.server.rule(self)
+
+    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = serve
+
+    def log_message(self, *_):
+        pass
+
+    def ask(self):
+        """MinIO's answer."""
+        return self.server.minio.send(self.command, self.path, self.body, dict(self.headers))
+
+    def answer(self, status, body=b"", headers=(), cut_after=None):
+        self.send_response_only(status)
+        for name, value in dict(headers).items():
+            if name.lower() not in ("content-length", "transfer-encoding", "connection"):
+                self.send_header(name, value)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body[:cut_after])
+        self.close_connection = cut_after is not None
+
+    def pass_on(self, cut_after=None):
+        self.answer(*self.ask(), cut_after=cut_after)
+
+    def refuse(self, status, code, message="as the test wants"):
+        self.answer(status, f"<Error><Code>{code}</Code><Message>{message}</Message></Error>".encode())
+
+    def hang_up(self):
+        self.close_connection = True
+
+
+class Proxy(http.server.ThreadingHTTPServer):
+    """Gives each Exchange to `rule`. With an identity of certificates.py, it speaks TLS."""
+
+    def __init__(self, minio, rule=Exchange.pass_on, identity=None):
+        super().__init__(("127.0.0.1", free_port()), Exchange)
+        self.minio, self.rule = minio, rule
+        if identity:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(identity.cert, identity.key)
+            self.socket = context.wrap_socket(self.socket, server_side=True)
+        self.url = f"{'https' if identity else 'http'}://127.0.0.1:{self.server_address[1]}"
+        self.env = {"AWS_ENDPOINT_URL": self.url}
+        threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
+
+    def handle_error(self, *arguments):
+        if not isinstance(sys.exception(), OSError):
+            super().handle_error(*arguments)
+
+    def __exit__(self, *_):
+        self.shutdown()
+        self.server_close()
+
+
+if __name__ == "__main__":
+    print(minio_program())
