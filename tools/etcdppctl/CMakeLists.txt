@@ -34,6 +34,9 @@ target_sources(etcdpp_ctl PRIVATE
   system/descendants.cc system/guarded_child.cc commands/locks/kill_on_loss.cc
   commands/users/reset_root_command.cc)
 target_sources(etcdpp_ctl PRIVATE commands/cluster/ui_cluster.cc commands/cluster/ui_command.cc session/sampler.cc)
+target_sources(etcdpp_ctl PRIVATE
+  stores/packed_save.cc stores/snapshot_place.cc stores/unpacked_snapshot.cc system/cancellation.cc)
+target_link_libraries(etcdpp_ctl PRIVATE etcdpp::objects)
 target_include_directories(etcdpp_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(etcdpp_ctl
   PUBLIC etcdpp::client etcdpp::mvcc etcdpp::recovery etcdpp::datadir etcdpp::kubernetes

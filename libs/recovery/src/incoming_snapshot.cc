@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <etcdpp/recovery/errc.h>
-
 namespace etcdpp::recovery {
 
 namespace {
@@ -12,7 +10,6 @@ namespace {
 constexpr std::size_t kWriteBytes = 1u << 20;
 /// The number of bytes between two early syncs.
 constexpr std::uint64_t kSyncEach = 32u << 20;
-constexpr std::uint64_t kSectorSize = 512;
 
 }  // namespace
 
@@ -34,15 +31,7 @@ base::Result<std::unique_ptr<IncomingSnapshot>> IncomingSnapshot::create(base::E
 }
 
 base::Result<> IncomingSnapshot::add(base::BytesView bytes) {
-  constexpr std::size_t kDigest = bolt::Sha256::kSize;
-  // All but the newest 32 bytes belong to the database.
-  const std::size_t known = tail_.size() + bytes.size() - std::min(kDigest, tail_.size() + bytes.size());
-  const std::size_t from_tail = std::min(known, tail_.size());
-  sha_.add(base::BytesView(tail_).substr(0, from_tail));
-  tail_.erase(0, from_tail);
-  sha_.add(bytes.substr(0, known - from_tail));
-  tail_.append(bytes.substr(known - from_tail));
-
+  hash_.add(bytes);
   while (!bytes.empty()) {
     const std::size_t taken = std::min(bytes.size(), kWriteBytes - gathered_.size());
     gathered_.append(bytes.substr(0, taken));
@@ -70,12 +59,7 @@ base::Result<> IncomingSnapshot::sync_early() {
 
 base::Result<> IncomingSnapshot::finish() {
   ETCDPP_TRY(flush());
-  if (written_ % kSectorSize != bolt::Sha256::kSize)
-    return base::Error(Errc::kNotASnapshot, "the member has sent " + std::to_string(written_) +
-                                                " bytes, which do not end with a SHA-256. Save the snapshot again");
-  const bolt::Sha256::Digest digest = sha_.digest();
-  if (tail_ != base::BytesView(digest.data(), digest.size()))
-    return base::Error(Errc::kWrongHash, "the SHA-256 that the member has sent does not belong to the bytes that have arrived. Save the snapshot again");
+  ETCDPP_TRY(hash_.check());
   if (worker_) worker_->wait();
   ETCDPP_TRY(synced_);
   return file_.publish_over(path_);

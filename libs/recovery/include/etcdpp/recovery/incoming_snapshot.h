@@ -9,7 +9,7 @@
 #include <etcdpp/base/result.h>
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/base/worker.h>
-#include <etcdpp/bolt/sha256.h>
+#include <etcdpp/recovery/arriving_hash.h>
 
 namespace etcdpp::recovery {
 
@@ -46,9 +46,7 @@ class IncomingSnapshot {
   base::TemporaryFile file_;
   base::Bytes gathered_;
   std::uint64_t written_ = 0;
-  bolt::Sha256 sha_;
-  /// The newest bytes, up to the size of a digest. They are not hashed yet, because they may be the digest.
-  base::Bytes tail_;
+  ArrivingHash hash_;
 
   /// The second thread has a handle of its own for the same file.
   std::unique_ptr<base::File> synced_file_;
