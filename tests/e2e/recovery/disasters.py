@@ -198,7 +198,7 @@ def take_directory_of_another(directory, members):
 
 
 def members_lost(*_):
-    with Members(CTL, SERVER, flags={"--snapshot-count": "10", "--snapshot-catchup-entries": "5"}) as members:
+    with Members(CTL, SERVER, flags={"--snapshot-count": "10", "--snapshot-catchup-entries": "5", "--self-repair": "off"}) as members:
         load = Load(members.endpoints[0], "alive")
         for what, destroy in (("a missing snapshot file", lose_received_snapshot), ("the directory of another member", take_directory_of_another),
                               ("an empty directory", lambda directory, _: shutil.rmtree(directory))):
