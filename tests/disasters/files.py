@@ -120,6 +120,8 @@ def is_unbroken(directory):
 
 def shrink(directory):
     """Frees the space that the member has allocated in advance."""
+    for old in (directory / "member").glob("damaged-*"):
+        shrink(old)
     for prepared in (directory / "member/wal").glob("*.tmp"):
         prepared.unlink()
     if path := segment(directory):
@@ -185,8 +187,8 @@ def cut_log(directory, rng):
     os.truncate(segment(directory), rng.choice(records(directory)[3:]).begin)
 
 
-def change_log(directory, rng):
-    record = rng.choice([record for record in records(directory)[2:] if record.type != CRC])
+def change_log(directory, rng, record=None):
+    record = record or rng.choice([record for record in records(directory)[2:] if record.type != CRC])
     data = bytearray(segment(directory).read_bytes())
     data[data.index(record.data, record.begin + 8) + rng.randrange(len(record.data))] ^= 0x55
     segment(directory).write_bytes(data)

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Random disasters with real processes, each of which ends with `etcdppctl recover`.
 
-A seed decides the steps: writes, kills, partitions, compactions, purged logs, restores, forced clusters, and emptied
-and copied directories (world.py). Then `recover` gets random directories, some of them damaged. Its report must agree
+A seed decides the steps: writes, kills, partitions, compactions, purged logs, restores, forced clusters, refills, and
+emptied and copied directories (world.py). Then `recover` gets random directories, some damaged. Its report must agree
 with what the clients were told, and each command that it prints must run in a shell (judge.py). The timing of the
 processes is not part of the seed, so a failure may need several runs to come back; --keep saves its files.
 With an even seed, authentication is on, and grants and refused writes lie between the others.

@@ -141,7 +141,7 @@ class Trial:
     def check_claims(self, report, inputs, keys):
         said_whole = "nothing is lost" in report.lower()
         self.tally["results without a loss" if said_whole else "results with losses"] += 1
-        start = re.search(r"(d\d+-m\d) has the last entry that can be used", report)
+        start = re.search(r"(d\d+-m\d)\S* has the last entry that can be used", report)
         require(start, "entries cannot be applied", report)
         cluster = next(each.directory.cluster for each in inputs if each.argument.endswith(start[1]))
 

@@ -67,6 +67,24 @@ def forced_member_that_lagged(world):
     return [([behind, *others], "went on by --force-new-cluster"), ([behind], "before a start with --force-new")]
 
 
+def member_under_a_floor(world):
+    """Only the files that it has set aside have the last writes."""
+    if world.site.etcd:
+        return []
+    behind, damaged, _ = world.cluster.members.values()
+    lag(world, behind.name)
+    world.stop_all()
+    files.lose_database(damaged.path, world.rng)
+    first_state = next(record for record in files.records(damaged.path) if record.type == files.STATE)
+    files.change_log(damaged.path, world.rng, first_state)
+    world.start(behind.name)
+    world.start(damaged.name)
+    if not any("is refilling" in world.log_of(damaged.name).read_text() for _ in attempts()):
+        raise Wrong("a damaged member is not refilled", world.log_of(damaged.name).read_text()[-1500:])
+    world.stop_all()
+    return [([behind, damaged], "its member was being refilled")]
+
+
 STORIES = {
     story.__name__: story
     for story in (
@@ -75,5 +93,6 @@ STORIES = {
         emptied_member,
         emptied_member_that_has_voted,
         forced_member_that_lagged,
+        member_under_a_floor,
     )
 }

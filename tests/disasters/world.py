@@ -439,6 +439,18 @@ class World:
         self.kill(lost.name)
         return directory
 
+    def refill(self):
+        if self.site.etcd or self.cluster.forgetful or len(self.cluster.members) - 1 <= self.cluster.size // 2:
+            return None
+        if not self.write_with_all() or self.cluster.forgetful:
+            return None
+        directory = self.rng.choice(self.started_members())
+        self.kill(directory.name)
+        files.lose_log(directory.path, self.rng)
+        self.start(directory.name, "--self-repair-interval=0s")
+        self.write_through(directory.name)
+        return f"{directory.path.name} loses its log, and is refilled"
+
     def go_back(self):
         others = [each for each in self.clusters if each is not self.cluster and len(each.members) > each.size // 2]
         if not others:
@@ -466,6 +478,7 @@ class World:
             self.force: 2,
             self.empty: 2,
             self.go_back: 2,
+            self.refill: 3,
         }
         steps = self.rng.choices(list(weights), list(weights.values()), k=self.rng.randint(2, 7))
         # Later steps would often hide what these have done.

@@ -1,0 +1,171 @@
+#include <etcdpp/repair/examine.h>
+
+#include <doctest/doctest.h>
+
+#include <etcdpp/wal/layout.h>
+#include <etcdpp/wal/remains.h>
+#include <etcdpp/wal/wal.h>
+
+#include <support/fault_env.h>
+
+namespace etcdpp::repair {
+namespace {
+
+constexpr const char* kLog = "/data/member/wal";
+constexpr std::uint64_t kSmallSegment = 4096;
+
+/// The closed log of one of three members, with several segments and overwritten entries, and its promises.
+struct Written {
+  explicit Written(std::uint64_t seed) : env(seed), random(seed) {
+    const auto log = wal::Wal::create(env, kLog, {1, 9}, {.segment_size = kSmallSegment}).value();
+    raft::HardState state{2, ~raft::NodeId{0} / 3, 0};
+    while (entries.size() < 50) {
+      if (random.below(8) == 0) {
+        ++state.term;
+        entries.resize(state.commit + random.below(entries.size() - state.commit + 1));
+      }
+      state.commit += random.below(entries.size() - state.commit + 1);
+      entries.push_back({.term = state.term,
+                         .index = entries.size() + 1,
+                         .data = base::SharedBytes(std::string(random.below(300), 'v'))});
+      REQUIRE(log->save(state, {&entries.back(), 1}));
+    }
+    promises = {.member_id = 1, .cluster_id = 9, .term = state.term, .vote = state.vote};
+    promises.segment = wal::parse_segment_name(log->tail_name())->sequence;
+    for (const std::uint64_t id : {1U, 2U, 3U}) promises.members.push_back({id, {}, false, "", {}});
+    // The seals and this record keep the damage of the tests away from the end, where it could pass for a crash.
+    last_batch = log->tail_offset();
+    REQUIRE(log->append_snapshot({1, entries.front().term, raft::ConfState()}));
+    REQUIRE(log->close());
+    REQUIRE(PromiseFile::open(env, "/data").value()->write(promises));
+    commit = state.commit;
+    for (const std::string& name : env.list(kLog).value_or(std::vector<std::string>()))
+      if (name.ends_with(".wal")) segments.push_back(std::string(kLog) + "/" + name);
+  }
+
+  void damage() {
+    const std::string& path = segments[random.below(segments.size())];
+    std::string bytes = env.contents(path);
+    const std::size_t size = path == segments.back() ? last_batch : bytes.size();
+    if (size == 0) return;
+    const std::size_t at = random.below(size), sector = at / 512 * 512;
+    const std::size_t length = std::min<std::size_t>(512, size - sector);
+    switch (random.below(4)) {
+      case 0:
+        bytes[at] = static_cast<char>(bytes[at] ^ (1 << random.below(8)));
+        break;
+      case 1:
+        bytes.replace(sector, length, length, '\0');
+        break;
+      case 2:
+        bytes.replace(sector, length, bytes.substr(random.below(size - length + 1) / 512 * 512, length));
+        break;
+      default:
+        bytes.resize(path == segments.back() ? bytes.size() : at);
+    }
+    env.plant(path, bytes);
+  }
+
+  Decision decision(const Setting& setting = {.data_dir = "/data"}, Finding::Kind kind = Finding::Kind::kUnclear) {
+    return decide(examine(env, setting, kind).value().facts);
+  }
+
+  test::FaultEnv env;
+  base::Random random;
+  std::vector<raft::Entry> entries;
+  std::vector<std::string> segments;
+  Promises promises;
+  raft::Index commit = 0;
+  std::size_t last_batch = 0;
+};
+
+TEST_CASE("examine: whatever the damage, the floor covers the log, and what is called intact is right") {
+  int exact = 0, unbounded = 0, rests = 0;
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+    CAPTURE(seed);
+    Written written(seed);
+    REQUIRE(written.decision().action == Action::kNone);
+    for (auto count = 1 + written.random.below(3); count > 0; --count) written.damage();
+    const Decision decision = written.decision({.data_dir = "/data"}, Finding::Kind::kLogRefused);
+    REQUIRE(decision.action == Action::kRefill);
+    CHECK(decision.floor.term == written.promises.term);
+    CHECK(std::pair(decision.floor.log_term, decision.floor.index) >= std::pair(written.entries.back().term, 50UL));
+    ++(decision.floor.index == raft::kNoLimit ? unbounded : exact);
+
+    const auto rest = wal::read_remains(written.env, kLog, written.commit).value().rest;
+    if (!rest) continue;
+    ++rests;
+    REQUIRE(rest->size() == written.entries.size() - written.commit);
+    for (const raft::Entry& entry : *rest) {
+      CHECK(entry.term == written.entries.at(entry.index - 1).term);
+      CHECK(entry.data.view() == written.entries.at(entry.index - 1).data.view());
+    }
+  }
+  CHECK(exact > 100);
+  CHECK(unbounded > 10);
+  CHECK(rests > 100);
+}
+
+TEST_CASE("examine: a torn tail is no damage") {
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+    Written written(seed);
+    {
+      const auto log = wal::Wal::open(written.env, kLog, {}).value().wal;
+      const raft::Entry large{.term = 99, .index = 51, .data = base::SharedBytes(std::string(3000, 'v'))};
+      REQUIRE(log->append({99, 0, 0}, {&large, 1}));
+      REQUIRE(log->seal());
+    }
+    written.env.crash(test::FaultEnv::Loss::kRandom);
+    CHECK(written.decision().action == Action::kNone);
+  }
+}
+
+TEST_CASE("examine: a lost end leaves only the term") {
+  Written written(1);
+  SUBCASE("the newest segment") {
+    REQUIRE(written.env.remove(written.segments.back()));
+  }
+  SUBCASE("the whole log") {
+    REQUIRE(written.env.remove_tree(kLog));
+  }
+  SUBCASE("a later term") {
+    ++written.promises.term;
+    REQUIRE(PromiseFile::open(written.env, "/data").value()->write(written.promises));
+  }
+  SUBCASE("an unreadable segment") {
+    written.env.on_call = [&](test::FaultEnv::Call call, const std::string& path) {
+      const bool fails = call == test::FaultEnv::Call::kRead && path == written.segments.back();
+      return fails ? std::optional(std::errc::io_error) : std::nullopt;
+    };
+  }
+  CHECK(written.decision() == Decision{.action = Action::kRefill, .floor = raft::Floor::above(written.promises.term)});
+}
+
+TEST_CASE("examine: what is no damage leads to no repair") {
+  Written written(1);
+  SUBCASE("a --wal-dir that is new, absent or empty") {
+    const Setting setting{.data_dir = "/data", .wal_dir = "/log"};
+    written.env.plant("/log/other", "");
+    CHECK(written.decision(setting).reason == Reason::kLogDirectoryAbsent);
+    written.promises.wal_dir = "/log";
+    REQUIRE(PromiseFile::open(written.env, "/data").value()->write(written.promises));
+    CHECK(written.decision(setting).action == Action::kRefill);
+    REQUIRE(written.env.remove("/log/other"));
+    CHECK(written.decision(setting).reason == Reason::kLogDirectoryAbsent);
+    REQUIRE(written.env.remove_tree("/log"));
+    CHECK(written.decision(setting).reason == Reason::kLogDirectoryAbsent);
+  }
+  SUBCASE("a permission") {
+    written.env.on_call = [&](test::FaultEnv::Call, const std::string& path) {
+      return path == written.segments.front() ? std::optional(std::errc::permission_denied) : std::nullopt;
+    };
+    CHECK_FALSE(examine(written.env, {.data_dir = "/data"}, Finding::Kind::kLogRefused));
+  }
+  SUBCASE("a database of etcd") {
+    written.env.plant("/data/member/snap/db", "");
+    CHECK(written.decision({.data_dir = "/data"}, Finding::Kind::kDatabase).reason == Reason::kForeignFiles);
+  }
+}
+
+}  // namespace
+}  // namespace etcdpp::repair
