@@ -15,8 +15,8 @@ add_library(etcdpp_ctl STATIC
   output/fields_printer.cc output/json_printer.cc output/printer.cc output/protobuf_printer.cc output/simple_printer.cc
   output/table_printer.cc output/yaml_printer.cc
   probes/member_load.cc probes/metric_sample.cc probes/metrics_page.cc probes/page_facts.cc probes/past_changes.cc
-  probes/put_load.cc probes/resident_memory.cc probes/silence.cc probes/snapshot_download.cc probes/write_count.cc
-  reports/cluster_problems.cc reports/cluster_report.cc reports/forecast.cc reports/past_report.cc
+  probes/put_load.cc probes/resident_memory.cc probes/snapshot_download.cc probes/write_count.cc
+  reports/cluster_changes.cc reports/cluster_report.cc reports/forecast.cc reports/past_report.cc
   reports/recover_histories.cc reports/recover_report.cc reports/recover_state.cc reports/restored_commands.cc
   reports/top_reading.cc
   session/cluster_survey.cc session/dry_run.cc session/etcdutl_log.cc session/printed_command.cc
@@ -37,10 +37,16 @@ target_sources(etcdpp_ctl PRIVATE commands/cluster/ui_cluster.cc commands/cluste
 target_sources(etcdpp_ctl PRIVATE
   stores/packed_save.cc stores/snapshot_place.cc stores/unpacked_snapshot.cc system/cancellation.cc)
 target_link_libraries(etcdpp_ctl PRIVATE etcdpp::objects)
+target_sources(etcdpp_ctl PRIVATE
+  findings/absence.cc findings/access.cc findings/certificates.cc findings/clocks.cc findings/disks.cc
+  findings/endpoints.cc findings/findings.cc findings/keys.cc findings/leadership.cc findings/links.cc
+  findings/members.cc findings/quota.cc findings/space.cc findings/unchecked.cc
+  probes/endpoint_answer.cc probes/key_sizes.cc probes/obstacle.cc)
 target_include_directories(etcdpp_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(etcdpp_ctl
   PUBLIC etcdpp::client etcdpp::mvcc etcdpp::recovery etcdpp::datadir etcdpp::kubernetes
-  PRIVATE etcdpp::console etcdpp::credentials etcdpp::inspect etcdpp::net etcdpp_options nlohmann_json::nlohmann_json)
+  PRIVATE etcdpp::console etcdpp::credentials etcdpp::inspect etcdpp::net etcdpp_options fmt::fmt
+    nlohmann_json::nlohmann_json)
 set_source_files_properties(utility_commands.cc PROPERTIES COMPILE_DEFINITIONS "ETCDPP_VERSION=\"${PROJECT_VERSION}\"")
 
 # Most of the time for a file goes into the headers of the messages, so the files of a folder are compiled as one.
@@ -61,9 +67,11 @@ etcdpp_add_test(etcdppctl_test
     session_test.cc
     cli/flags_test.cc cli/txn_grammar_test.cc
     output/printers_test.cc
-    reports/cluster_report_test.cc reports/forecast_test.cc reports/recover_report_test.cc reports/top_reading_test.cc
+    reports/forecast_test.cc reports/recover_report_test.cc reports/top_reading_test.cc
     session/printed_command_test.cc
     text/go_text_test.cc
   DEPS etcdpp_ctl)
 
+etcdpp_add_test(findings_test SOURCES findings/findings_test.cc probes/key_sizes_test.cc probes/page_facts_test.cc
+  DEPS etcdpp_ctl)
 etcdpp_add_test(undelete_test SOURCES undelete/plan_test.cc DEPS etcdpp_ctl)

@@ -134,8 +134,8 @@ def way_back(members):
     told = members.report()["problems"]
     if not check("status names the member, and a command", len(told) == 1 and "refuses all clients" in told[0]["what"] and told[0]["commands"], told):
         return
-    code, said = members.paste(told[0]["commands"][0])
-    if not check("the command replaces it", code == 0, said):
+    code, said = members.paste(" && ".join(told[0]["commands"]))
+    if not check("the commands save its keys, and replace it", code == 0 and "Snapshot saved" in said, said):
         return
     members.all[WRONG].end()
     shutil.rmtree(members.directory(WRONG))

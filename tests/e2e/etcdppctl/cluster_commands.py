@@ -283,11 +283,10 @@ def status_at_a_glance(members):
     code, out, err = members.run(CTL, "status", "-w", "json", endpoints=members.endpoints[:2])
     told = json.loads(out)
     check_equal("one member is lost", (code, [member["role"] for member in told["members"]].count("no answer"), len(told["problems"])), (1, 1, 1))
-    command = f"etcdppctl --endpoints {','.join(members.endpoints[:2])} member replace m3"
-    check_equal("the command that replaces it", told["problems"][0]["commands"], [command])
+    check_equal("it is to be started", [told["problems"][0][field] for field in ("id", "subjects", "commands")], ["member-stopped", ["m3"], []])
     for output in ("simple", "table"):
         code, out, err = members.run(CTL, "status", "-w", output, endpoints=members.endpoints[:2])
-        check(f"-w {output}", code == 1 and "m3 does not answer" in out and command in out, out + err)
+        check(f"-w {output}", code == 1 and "m3 does not answer" in out and "Start it again" in out, out + err)
     members.all["m3"] = Member(CTL, SERVER, lost.directory, {"--name": "m3"}, port=lost.port, peer_port=lost.peer_port, own_peer_url=True)
 
 

@@ -5,6 +5,7 @@ usage: true_status.py <etcdppctl> <etcdppd>
 """
 
 import http.server
+import itertools
 import os
 import sys
 import tempfile
@@ -17,6 +18,10 @@ from members import Members
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 # A member that is down costs this time. It is used only where no check needs an answer within it.
 IMPATIENT = "--command-timeout=1s"
+
+
+def ids_of(members, *flags, endpoints=None):
+    return [problem["id"] for problem in members.report(*flags, endpoints=endpoints)["problems"]]
 
 
 def stranger_at(port, asked):
@@ -59,8 +64,11 @@ def without_majority(members):
     def says(*arguments):
         code, out, err = members.run(CTL, *arguments)
         check(f"{arguments[0]} shows no bare timeout", "deadline" not in out + err, out + err)
-        check(f"{arguments[0]} names the way out", "etcdppctl recover --help" in out, out + err)
         return code, out
+
+    def shows_endpoints(code, out):
+        states = (code, out.count("it waits for a majority"), out.count("does not answer: no process listens"))
+        return states == (1, 1, 2) and "etcdppctl recover --help" in out
 
     wait_until(
         "the survivor has no leader", lambda: "leader" not in members.all["m1"].call("/v3/maintenance/status", {})
@@ -69,10 +77,9 @@ def without_majority(members):
     members.all["m1"].end(kill=True)
     waiting = members.restart("m1")
     wait_until("the survivor starts", lambda: "now serving peer/client/metrics" in waiting.log(), seconds=60)
+    wait_until("status finds the stopped members", lambda: ids_of(members, IMPATIENT).count("member-stopped") == 2, 60)
     for command in (("status", IMPATIENT), ("top", "--interval=200ms")):
-        code, out = says(*command)
-        states = (code, out.count("it accepts connections"), out.count("no process listens"))
-        check(f"{command[0]} shows the state of each endpoint", states == (1, 1, 2), out)
+        wait_until(f"{command[0]} shows each endpoint", lambda command=command: shows_endpoints(*says(*command)), 60)
     check_equal("the way out can be pasted", members.paste("etcdppctl recover --help")[0], 0)
 
 
@@ -85,13 +92,44 @@ def room_with_a_learner(members):
     endpoints = [f"127.0.0.1:{member.port}" for member in (learner, voter)]
     told = members.report(endpoints=endpoints)
     check_equal("the programs", [member.get("program") for member in told["members"]], ["etcdpp", "etcdpp"])
-    code, said = members.paste(told["problems"][0]["commands"][0])
+    code, said = members.paste(" && ".join(told["problems"][0]["commands"]))
     check("the printed command makes room", code == 0 and "m2 is a learner" in said and "is cleared" in said, said)
     check_equal("writes are accepted", voter.ctl("put", "a", "b"), (0, "OK\n"))
     wait_until("only the promotion is left", lambda: len(members.report()["problems"]) == 1, detail=members.report)
     wait_until("it is offered", lambda: "promote" in str(members.report()["problems"]), detail=members.report)
     code, said = members.paste(members.report(endpoints=endpoints)["problems"][0]["commands"][0])
     check("the printed promotion passes over the learner's endpoint", code == 0, said)
+
+
+def wrong_address(members):
+    """Nothing listens where m3 sends its clients, but the leader hears it."""
+    members.all["m3"].end()
+    members.restart("m3", {"--advertise-client-urls": f"http://127.0.0.1:{free_port()}"}).await_ready()
+    others = members.endpoints[:2]
+    wait_until("m3 is out of reach", lambda: ids_of(members, endpoints=others) == ["member-out-of-reach"], 60)
+    code, _, err = members.run(CTL, "member", "replace", "m3", endpoints=others)
+    check("it is not replaced", code == 1 and "hears it" in err, err)
+
+
+def keys_fill_the_quota(members):
+    """Nothing deletes the history, because that never helps here."""
+    member = members.all["m1"]
+    for value in ("old", "new"):
+        member.ctl("put", "small", value)
+    names = (f"/large/{n}" for n in itertools.count())
+    wait_until("the quota is full", lambda: member.ctl("put", next(names), stdin=b"x" * 400_000)[0] != 0, seconds=60)
+    wait_until("the alarm is raised", lambda: "NOSPACE" in member.ctl("alarm", "list")[1])
+    first = members.report()["problems"][0]
+    check("status names the keys", (first["id"], first["commands"]) == ("quota-keys", []), first)
+    code, said = member.ctl("make-room")
+    check("make-room names the prefix, and fails", code == 1 and '"/large/"' in said and "delete keys" in said, said)
+    member.end()
+    member = members.restart("m1", {"--quota-backend-bytes": 100_000_000})
+    member.await_ready()
+    wait_until("only the alarm is left", lambda: ids_of(members) == ["alarm-left"], detail=members.report)
+    code, said = member.ctl("make-room")
+    check("make-room clears it", code == 0 and "is cleared" in said, said)
+    check_equal("the history is there", member.ctl("get", "small", "--rev=2", "--print-value-only"), (0, "old\n"))
 
 
 def expiring_certificate():
@@ -118,9 +156,12 @@ def main():
         with Members(CTL, SERVER, flags={"--corrupt-check-time": "200ms"}) as members:
             told = members.report(endpoints=members.endpoints + small.endpoints)["problems"]
             check("an endpoint of another cluster", len(told) == 1 and "another cluster" in told[0]["what"], told)
+            wrong_address(members)
             stranger_ends_nobody(members)
             without_majority(members)
         room_with_a_learner(small)
+    with Members(CTL, SERVER, count=1, flags={"--quota-backend-bytes": 3_000_000}) as small:
+        keys_fill_the_quota(small)
     end()
 
 

@@ -139,7 +139,7 @@ def through_a_lost_member(members):
 
 def replace(members):
     problems = run(members, f"status -w json --command-timeout 2s --user root --password {SECRET}", code=1)
-    check("printed commands name the user", "--user root" in problems, problems)
+    check("the stopped member is found", '"member-stopped"' in problems and SECRET not in problems, problems)
     replacement = ("member", "replace", "m1", "--command-timeout=2s", ROOT)
     wait_until(
         "the lost member is replaced",

@@ -3,7 +3,7 @@
 
 usage: disasters.py <etcdppctl> <etcdppd> [disaster ...]
 
-No acknowledged write is lost that any file still holds. While a member serves, `etcdppctl status` recommends the command. The
+No acknowledged write is lost that any file still holds. While a member serves, `etcdppctl status` leads to the command. The
 thirteenth disaster, a prefix that somebody has deleted, is in go_back.py.
 """
 
@@ -138,7 +138,7 @@ def cluster_id(member):
 # --- one member of three is lost ----------------------------------------------------------------------------------------------------
 
 def replace(what, members, destroy):
-    """m3 is destroyed and does not start any more. `status` recommends the command that replaces it."""
+    """m3 is destroyed and does not start any more. Its log recommends the command that replaces it."""
     lost, others = members.all["m3"], members.endpoints[:2]
     settings = {"--name": "m3", "--initial-cluster-state": "existing", "--initial-cluster": ",".join(f"{name}=http://127.0.0.1:{member.peer_port}" for name, member in members.all.items())}
 
@@ -149,11 +149,12 @@ def replace(what, members, destroy):
     destroy(lost.directory, members)
     refused = start()
     check(f"{what}: the member refuses to start, and says what to do", not refused.ready and "etcdppctl member replace" in refused.log(), refused.log()[-800:])
-    code, out, err = members.run(CTL, "status", "-w", "json", endpoints=others)
-    commands = [command for problem in json.loads(out)["problems"] for command in problem["commands"]]
-    if not check_equal(f"{what}: what status recommends", commands, [f"etcdppctl --endpoints {','.join(others)} member replace m3"]):
-        return
-    command = commands[0].split()[3:]
+
+    def findings():
+        return [(problem["id"], problem["subjects"], problem["commands"]) for problem in members.report(endpoints=others)["problems"]]
+
+    wait_until(f"{what}: status sends the operator to that log", lambda: findings() == [("member-stopped", ["m3"], [])], detail=findings)
+    command = ["member", "replace", "m3"]
     before = members.run(CTL, "member", "list", endpoints=others)[1]
     code, foretold, err = members.run(CTL, *command, "--dry-run", endpoints=others)
     old = next(line.split(",")[0] for line in before.splitlines() if ", m3, " in line)
@@ -205,8 +206,7 @@ def members_lost(*_):
             replace(what, members, destroy)
         members.all["m3"].end(kill=True)
         members.all["m2"].end(kill=True)
-        _, out, _ = members.run(CTL, "status", "-w", "json", endpoints=members.endpoints[:1])
-        check_equal("without a majority, status recommends to recover", json.loads(out)["problems"][0]["commands"], ["etcdppctl recover --help"])
+        wait_until("without a majority, status names the last resort", lambda: "etcdppctl recover --help" in members.report(endpoints=members.endpoints[:1])["problems"][0]["what"])
         keys = members.run(CTL, "get", "", "--prefix", "--keys-only", "--consistency=s", endpoints=members.endpoints[:1])[1].split()
         members.all["m1"].end(kill=True)
         missing = set(load.wait()) - set(keys)
@@ -228,7 +228,7 @@ def make_room(what, alarm, **how):
     check(f"{what}: writes are refused", code != 0 and "database space exceeded" in text and len(values) == 10, text)
     wait_until(f"{what}: the alarm is raised, or not", lambda: ("NOSPACE" in member.ctl("alarm", "list")[1]) == alarm)
     commands = [problem["commands"] for problem in json.loads(member.ctl("status", "-w", "json")[1].splitlines()[0])["problems"]]
-    check(f"{what}: what status recommends", next(filter(None, commands)) == [f"etcdppctl --endpoints 127.0.0.1:{member.port} make-room"], commands)
+    check(f"{what}: what status recommends", next(filter(None, commands)) == [f"etcdppctl --endpoints 127.0.0.1:{member.port} make-room{flag}" for flag in (" --dry-run", "")], commands)
     code, foretold = member.ctl("make-room", "--dry-run")
     check(f"{what}: a dry run", code == 0 and "nothing has changed" in foretold and member.ctl("put", "new", "value")[0] != 0, foretold)
     code, done = member.ctl("make-room")

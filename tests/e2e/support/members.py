@@ -79,7 +79,7 @@ class Members:
     def paste(self, command):
         """Runs a command that a program has printed, in a shell. Returns its exit code and all that it has said."""
         path = os.path.dirname(self.ctl) + os.pathsep + ENV.get("PATH", "")
-        done = subprocess.run(["sh", "-c", command], capture_output=True, env=ENV | {"PATH": path}, timeout=120)
+        done = subprocess.run(["sh", "-c", command], capture_output=True, env=ENV | {"PATH": path}, cwd=self.folder, timeout=120)
         return done.returncode, (done.stdout + done.stderr).decode(errors="replace")
 
     def report(self, *flags, endpoints=None):

@@ -140,12 +140,14 @@ class JsonPrinter final : public Printer {
       Object member;
       member.text("name", answer.member.name()).text("id", ctl::hex(answer.member.id())).text("endpoint", answer.endpoint).text("role", answer.role());
       if (answer.status) member.raw("status", message_json(*answer.status));
-      else member.text("error", answer.error);
+      else member.text("error", answer.error).text("obstacle", std::string(name_of(answer.obstacle)));
       if (!answer.page.program.empty()) member.text("program", answer.page.program);
       return member.str();
     });
-    const std::string problems = array(report.problems(), [](const Problem& problem) {
-      return Object().text("what", problem.what).raw("commands", array(problem.commands, json_quote)).str();
+    const std::string problems = array(report.findings, [](const Finding& finding) {
+      Object problem;
+      problem.text("id", std::string(finding.id.text())).raw("subjects", array(finding.subjects, json_quote));
+      return problem.text("what", finding.what).raw("commands", array(finding.commands, json_quote)).str();
     });
     return line(Object().text("cluster", ctl::hex(report.cluster_id)).raw("members", members).raw("problems", problems).raw("notes", array(report.notes, json_quote)).str());
   }

@@ -216,7 +216,7 @@ class SimplePrinter final : public Printer {
 
   /// Columns without borders. The last one is not filled with spaces.
   Outcome<> cluster(const ClusterReport& report) override {
-    out() << text_columns(kReportHeadings, report.rows()) << problems_text(report);
+    out() << text_columns(kReportHeadings, report.rows()) << findings_text(report);
     return {};
   }
 

@@ -51,7 +51,7 @@ class TablePrinter final : public Printer {
 
   Outcome<> cluster(const ClusterReport& report) override {
     if (auto printed = table(kReportHeadings, report.rows()); !printed) return printed;
-    out() << problems_text(report);
+    out() << findings_text(report);
     return {};
   }
 

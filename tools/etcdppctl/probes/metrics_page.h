@@ -1,15 +1,31 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include <etcdpp/base/result.h>
 #include <etcdpp/client/options.h>
 
+#include "obstacle.h"
+
 namespace etcdpp::ctl {
 
-/// The text of a member's page /metrics. It is reached as a client with these options reaches the endpoint.
-/// Limits: 2 s for the connection, `limit` for everything together, and 64 MiB.
+/// A member's page /metrics, or why there is none.
+struct FetchedPage {
+  std::string text{};
+  Obstacle obstacle = Obstacle::kNone;
+  std::string error{};
+  std::optional<std::int64_t> date_seconds{};  ///< of the header Date, since 1970
+  double began_seconds = 0, ended_seconds = 0;  ///< by this machine's clock, since 1970
+};
+
+/// Reaches the endpoint as a client with these options does. A member of etcdpp answers even before it serves.
+/// Limits: `limit` for the connection and for each silence, twice that for everything together, and 64 MiB.
+FetchedPage fetch_metrics(const std::string& endpoint, const client::TlsOptions& tls, std::chrono::milliseconds limit);
+
+/// Only the text of that page.
 base::Result<std::string> metrics_page(const std::string& endpoint, const client::TlsOptions& tls, std::chrono::milliseconds limit = std::chrono::seconds(30));
 
 }  // namespace etcdpp::ctl

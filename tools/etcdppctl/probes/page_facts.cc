@@ -1,22 +1,121 @@
 #include "page_facts.h"
 
+#include <algorithm>
+#include <cmath>
+#include <cstdlib>
+#include <set>
+#include <utility>
+
 #include "metric_sample.h"
 
 namespace etcdpp::ctl {
+namespace {
+
+/// No size and no time is larger, and sums of such numbers do not overflow.
+constexpr double kLargestValue = 1e18;
+/// A connected member is never silent for so long.
+constexpr double kLongestSilenceSeconds = 5;
+
+constexpr std::pair<std::string_view, bool PageFacts::*> kSwitches[] = {
+    {"etcd_server_has_leader", &PageFacts::has_leader},
+    {"etcd_server_is_leader", &PageFacts::leads},
+    {"etcd_server_is_learner", &PageFacts::learner},
+    {"etcd_server_snapshot_apply_in_progress_total", &PageFacts::installs_snapshot},
+    {"etcdpp_state_diverged", &PageFacts::diverged},
+    {"etcdpp_disk_full", &PageFacts::disk_full},
+    {"etcdpp_disk_full_refuses_puts", &PageFacts::refuses_puts},
+};
+
+constexpr std::pair<std::string_view, std::int64_t PageFacts::*> kNumbers[] = {
+    {"etcd_debugging_mvcc_compact_revision", &PageFacts::compact_revision},
+    {"etcd_server_quota_backend_bytes", &PageFacts::quota_bytes},
+    {"etcdpp_commit_overdue_seconds", &PageFacts::commit_overdue_seconds},
+    {"process_open_fds", &PageFacts::open_descriptors},
+    {"process_max_fds", &PageFacts::most_descriptors},
+};
+
+std::int64_t whole(const MetricSample& sample) {
+  return static_cast<std::int64_t>(sample.value);
+}
+
+std::uint64_t id_in(const MetricSample& sample, std::string_view label) {
+  return std::strtoull(sample.label(label).c_str(), nullptr, 16);
+}
+
+void read_own_state(const MetricSample& sample, PageFacts& facts) {
+  if (sample.name.starts_with("etcdpp_")) facts.program = "etcdpp";
+  if (sample.name == "etcd_server_version" && facts.program.empty()) facts.program = "etcd";
+  if (sample.name == "etcd_server_id") facts.id = id_in(sample, "server_id");
+  if (sample.name == "etcdpp_time_seconds") facts.time_seconds = whole(sample);
+  if (sample.name == "etcdpp_serving") {
+    facts.explains_itself = true;
+    facts.starting = sample.value == 0;
+  }
+  if (sample.name == "etcdpp_disk_free_bytes" && sample.label("directory") == "data")
+    facts.disk_free_bytes = whole(sample);
+  if (sample.name == "etcdpp_disk_size_bytes" && sample.label("directory") == "data")
+    facts.disk_size_bytes = whole(sample);
+  for (const auto& [name, field] : kSwitches)
+    if (sample.name == name) facts.*field = sample.value > 0;
+  for (const auto& [name, field] : kNumbers)
+    if (sample.name == name) facts.*field = whole(sample);
+}
+
+CertificateFile& file_of(const MetricSample& sample, std::vector<CertificateFile>& files) {
+  CertificateFile wanted{.use = sample.label("use"), .file = sample.label("file")};
+  const auto found = std::ranges::find_if(
+      files, [&](const CertificateFile& one) { return one.use == wanted.use && one.file == wanted.file; });
+  return found == files.end() ? files.emplace_back(std::move(wanted)) : *found;
+}
+
+void read_certificate(const MetricSample& sample, std::vector<CertificateFile>& files) {
+  if (sample.name == "etcdpp_certificate_expiry_timestamp_seconds") file_of(sample, files).end_seconds = whole(sample);
+  if (sample.value <= 0) return;
+  if (sample.name == "etcdpp_tls_file_unusable") file_of(sample, files).unusable = true;
+  if (sample.name == "etcdpp_certificate_unsuitable") file_of(sample, files).flaws.push_back(sample.label("problem"));
+}
+
+void read_peer(const MetricSample& sample, std::map<std::uint64_t, PeerFacts>& peers) {
+  if (sample.name == "etcd_network_known_peers") peers[id_in(sample, "Remote")].member = sample.value > 0;
+  if (sample.name == "etcd_network_active_peers") peers[id_in(sample, "Remote")].active = sample.value > 0;
+  if (sample.name == "etcdpp_peer_silence_seconds") peers[id_in(sample, "From")].silence_seconds = sample.value;
+  if (sample.name == "etcdpp_peer_clock_difference_seconds")
+    peers[id_in(sample, "To")].clock_ahead_seconds = sample.value;
+  if (sample.name == "etcdpp_peer_unreachable" && sample.value > 0) {
+    PeerFacts& peer = peers[id_in(sample, "To")];
+    peer.reason = sample.label("reason");
+    peer.obstacle = obstacle_of_reason(peer.reason);
+  }
+}
+
+}  // namespace
+
+bool PageFacts::hears(std::uint64_t other) const {
+  const auto found = peers.find(other);
+  if (found == peers.end()) return false;
+  const PeerFacts& peer = found->second;
+  if (!explains_itself) return peer.active;
+  const double limit = peer.obstacle == Obstacle::kRefused ? kFreshSignSeconds : kLongestSilenceSeconds;
+  return peer.silence_seconds.value_or(limit) < limit;
+}
 
 PageFacts read_page_facts(std::string_view metrics) {
-  constexpr double kBeyondAllCertificates = 1e12;
   PageFacts facts;
+  std::set<std::string> self_renewing;
   while (!metrics.empty()) {
     const MetricSample sample = take_sample(metrics);
-    if (sample.name.starts_with("etcdpp_")) facts.program = "etcdpp";
-    if (sample.name == "etcd_server_version" && facts.program.empty()) facts.program = "etcd";
-    if (sample.name == "etcdpp_state_diverged") facts.diverged = sample.value > 0;
-    if (sample.name == "etcdpp_certificate_expiry_timestamp_seconds" && sample.value >= 0 &&
-        sample.value < kBeyondAllCertificates)
-      facts.certificates.push_back(
-          {sample.label("use"), sample.label("file"), static_cast<std::int64_t>(sample.value)});
+    // Most of a page is histograms and counters of calls.
+    if (sample.name.empty() || sample.name.starts_with("grpc_") || sample.name.ends_with("_bucket")) continue;
+    if (std::isnan(sample.value) || std::abs(sample.value) > kLargestValue) continue;
+    read_own_state(sample, facts);
+    read_certificate(sample, facts.certificates);
+    read_peer(sample, facts.peers);
+    if (sample.name == "etcdpp_certificate_self_renewing" && sample.value > 0)
+      self_renewing.insert(sample.label("use"));
   }
+  for (CertificateFile& file : facts.certificates) file.renews_itself = self_renewing.contains(file.use);
+  facts.peers.erase(0);
+  facts.peers.erase(facts.id);
   return facts;
 }
 

@@ -1,25 +1,72 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "obstacle.h"
+
 namespace etcdpp::ctl {
 
-/// A certificate that a member uses.
-struct CertificateEnd {
-  std::string use;
-  std::string file;
-  std::int64_t seconds = 0;  ///< when it expires, since 1970
+/// A file of certificates that a member uses.
+struct CertificateFile {
+  std::string use{};  ///< such as "server" or "peer-ca"
+  std::string file{};
+  std::optional<std::int64_t> end_seconds{};  ///< when it expires, since 1970
+  bool unusable = false;                      ///< its present content is not in force
+  bool renews_itself = false;
+  std::vector<std::string> flaws{};  ///< as the member calls them, such as "no_client_auth"
 };
 
-/// What the page /metrics of a member tells `status`.
+/// What a member knows of another one.
+struct PeerFacts {
+  bool member = false;  ///< it is in the cluster now
+  bool active = false;  ///< messages pass between the two
+  /// Only members that explain themselves tell the rest.
+  std::optional<double> silence_seconds{};
+  Obstacle obstacle = Obstacle::kNone;  ///< why the other one cannot be dialled
+  std::string reason{};                 ///< the same, as the member calls it
+  std::optional<double> clock_ahead_seconds{};
+};
+
+/// What the page /metrics of a member tells `status`. The page needs neither a login nor a majority. What a member of
+/// etcd or of an earlier release does not tell keeps its default.
 struct PageFacts {
   std::string program{};  ///< "etcdpp", "etcd", or empty if the page is neither's
+  std::uint64_t id = 0;   ///< 0 if there is no page of a member
+  /// It tells why it does not serve, which peers it hears, and why not.
+  bool explains_itself = false;
+
+  bool has_leader = false;
+  bool leads = false;
+  bool learner = false;
+  bool starting = false;  ///< it has not reached a majority since its start
   bool diverged = false;
-  std::vector<CertificateEnd> certificates{};
+  bool installs_snapshot = false;
+  std::int64_t compact_revision = 0;
+  std::optional<std::int64_t> time_seconds{};  ///< by its clock, since 1970
+
+  std::int64_t quota_bytes = 0;
+  bool disk_full = false;
+  bool refuses_puts = false;                      ///< because no majority has room
+  std::optional<std::int64_t> disk_free_bytes{};  ///< where the database is
+  std::optional<std::int64_t> disk_size_bytes{};
+  std::int64_t commit_overdue_seconds = 0;
+  std::int64_t open_descriptors = 0;
+  std::int64_t most_descriptors = 0;
+
+  std::vector<CertificateFile> certificates{};
+  std::map<std::uint64_t, PeerFacts> peers{};
+
+  /// Whether this member has recent signs of life from that one.
+  bool hears(std::uint64_t other) const;
 };
+
+/// A member that is heard although its port is closed has shown this within so many seconds.
+inline constexpr int kFreshSignSeconds = 1;
 
 /// Reads Prometheus' text format. Lines that it does not understand do not count.
 PageFacts read_page_facts(std::string_view metrics);

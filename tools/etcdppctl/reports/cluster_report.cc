@@ -32,17 +32,30 @@ void count_votes(const MembersByValue& groups, std::size_t majority, Dissent& di
 }  // namespace
 
 std::string MemberAnswer::role() const {
-  if (hidden) return "unknown";
-  if (!status) return member.name().empty() && member.id() != 0 ? "not started" : "no answer";
+  if (hidden() || (!status && speaks() && !diverged())) return "unknown";
   if (diverged()) return "diverged";
+  if (!status) return member.name().empty() && member.id() != 0 ? "not started" : "no answer";
   if (status->islearner()) return "learner";
   if (status->leader() == 0) return "no leader";
   return status->leader() == member.id() ? "leader" : "follower";
 }
 
 std::string MemberAnswer::title() const {
-  if (member.id() == 0) return endpoint;
-  return member.name().empty() ? "Member " + hex(member.id()) : member.name();
+  return member.name().empty() && endpoint.empty() ? "Member " + subject() : subject();
+}
+
+std::string MemberAnswer::subject() const {
+  if (!member.name().empty()) return member.name();
+  return endpoint.empty() ? hex(member.id()) : endpoint;
+}
+
+bool MemberAnswer::hidden() const { return !speaks() && (obstacle == Obstacle::kOtherMember || obstacle == Obstacle::kOtherCluster); }
+
+std::optional<std::map<std::uint64_t, bool>> MemberAnswer::known_members() const {
+  if (!members) return std::nullopt;
+  std::map<std::uint64_t, bool> known;
+  for (const pb::Member& one : members->members()) known[one.id()] = one.islearner();
+  return known;
 }
 
 bool MemberAnswer::diverged() const {
@@ -65,14 +78,6 @@ bool MemberAnswer::serves() const {
 
 std::string size_text(std::int64_t bytes) { return base::human_bytes(static_cast<std::uint64_t>(std::max<std::int64_t>(bytes, 0))); }
 
-bool has_full_disk(const MemberAnswer& answer) {
-  return answer.status && static_cast<double>(answer.status->dbsize()) < kNearlyFull * static_cast<double>(answer.status->dbsizequota());
-}
-
-std::int64_t size_of_learner(const MemberAnswer& answer, const pb::StatusResponse& status) {
-  return answer.page.program == "etcd" ? status.dbsize() : status.dbsizeinuse();
-}
-
 std::optional<pb::AlarmMember> alarm_in(const std::string& error) {
   pb::AlarmMember alarm;
   if (error.contains("alarm:NOSPACE")) alarm.set_alarm(pb::NOSPACE);
@@ -87,7 +92,7 @@ std::vector<MemberAnswer> ClusterReport::lines() const {
   if (!members.empty()) return members;
   std::vector<MemberAnswer> lines;
   for (const EndpointAnswer& answer : given) {
-    lines.push_back({.member = {}, .endpoint = answer.endpoint, .status = answer.status, .error = answer.error, .took = answer.took});
+    lines.push_back({answer});
     if (answer.status) lines.back().member.set_id(answer.status->header().member_id());
   }
   return lines;
@@ -125,11 +130,35 @@ std::size_t ClusterReport::answering_voters(std::uint64_t left_out) const {
   }));
 }
 
+const MemberAnswer* ClusterReport::listener_of(const MemberAnswer& answer) const {
+  const MemberAnswer* listener = nullptr;
+  for (const MemberAnswer& other : members)
+    if (other.page.hears(answer.member.id()) && (!listener || other.page.leads)) listener = &other;
+  return listener;
+}
+
+bool ClusterReport::runs(const MemberAnswer& answer) const {
+  if (answer.speaks() || shows_a_process(answer.obstacle) || listener_of(answer)) return true;
+  return std::ranges::any_of(members, [&](const MemberAnswer& other) {
+    const auto peer = other.page.peers.find(answer.member.id());
+    return peer != other.page.peers.end() && shows_a_process(peer->second.obstacle);
+  });
+}
+
+bool ClusterReport::shows_majority() const {
+  if (std::ranges::none_of(members, [](const MemberAnswer& answer) { return answer.read_error.has_value(); })) return std::ranges::any_of(members, &MemberAnswer::has_leader);
+  return std::ranges::any_of(members, [](const MemberAnswer& answer) { return answer.read_error == ""; });
+}
+
+bool ClusterReport::has_alarm(pb::AlarmType type) const { return std::ranges::find(alarms, type, &pb::AlarmMember::alarm) != alarms.end(); }
+
 std::uint64_t ClusterReport::leader() const {
   const pb::StatusResponse* newest = nullptr;
   for (const MemberAnswer& answer : members)
     if (answer.status && answer.status->leader() != 0 && (!newest || answer.status->raftterm() > newest->raftterm())) newest = &*answer.status;
-  return newest ? newest->leader() : 0;
+  if (newest) return newest->leader();
+  const auto leading = std::ranges::find_if(members, [](const MemberAnswer& answer) { return !answer.status && answer.page.leads; });
+  return leading == members.end() ? 0 : leading->member.id();
 }
 
 Dissent ClusterReport::dissent() const {
@@ -140,9 +169,14 @@ Dissent ClusterReport::dissent() const {
     if (answer.status && answer.steady) revisions[answer.status->raftappliedindex()][answer.status->header().revision()].push_back(answer.member.id());
   }
   Dissent dissent;
-  for (const auto& [compacted, groups] : hashes) count_votes(groups, voters() / 2 + 1, dissent);
+  for (const auto& [compacted, groups] : hashes) count_votes(groups, needed(), dissent);
   for (const auto& [index, groups] : revisions) count_votes(groups, members.size() / 2 + 1, dissent);
   return dissent;
+}
+
+bool ClusterReport::has_wrong_keys(const MemberAnswer& answer) const {
+  const std::vector<std::uint64_t> outvoted = dissent().outvoted;
+  return answer.diverged() || std::ranges::find(outvoted, answer.member.id()) != outvoted.end();
 }
 
 bool ClusterReport::hashes_compared() const {
@@ -160,7 +194,7 @@ bool ClusterReport::unsettled() const {
     for (const MemberAnswer& other : members) {
       if (!one.status || !other.status) continue;
       if (one.status->leader() != other.status->leader()) return true;
-      if (one.known_members && other.known_members && one.known_members != other.known_members) return true;
+      if (one.members && other.members && one.known_members() != other.known_members()) return true;
       if (one.status->raftappliedindex() == other.status->raftappliedindex() && one.status->header().revision() != other.status->header().revision()) return true;
     }
   }
@@ -178,21 +212,25 @@ std::vector<std::string> ClusterReport::serving_endpoints(std::uint64_t left_out
 base::ShellCommand ClusterReport::command(std::uint64_t left_out) const {
   // A client passes over an endpoint that does not answer, but not over one that refuses.
   const bool fit = std::ranges::all_of(given, [&](const EndpointAnswer& answer) {
-    if (!answer.status) return true;
+    if (!answer.status) return is_silence(answer.obstacle) || answer.obstacle == Obstacle::kNameNotFound;
     const MemberAnswer* const member = find(answer.status->header().member_id());
     return answer.status->header().cluster_id() == cluster_id && member && member->serves() && member->member.id() != left_out;
   });
   return command_at(fit ? std::vector<std::string>() : serving_endpoints(left_out));
 }
 
-std::string problems_text(const ClusterReport& report) {
+const Finding* ClusterReport::standstill() const {
+  const auto found = std::ranges::find_if(findings, [](const Finding& one) { return one.id == "no-majority" || one.id == "no-leader"; });
+  return found == findings.end() ? nullptr : &*found;
+}
+
+std::string findings_text(const ClusterReport& report) {
   std::string text;
   for (const std::string& note : report.notes) text += "\n" + base::printable(note) + "\n";
-  const std::vector<Problem> problems = report.problems();
-  if (problems.empty()) return text + "\nThe cluster is well.\n";
-  for (std::size_t i = 0; i < problems.size(); ++i) {
-    text += "\n" + std::to_string(i + 1) + ". " + base::printable(problems[i].what) + "\n";
-    for (const std::string& command : problems[i].commands) text += "     " + command + "\n";
+  if (report.findings.empty()) return text + "\nThe cluster is well.\n";
+  for (std::size_t i = 0; i < report.findings.size(); ++i) {
+    text += "\n" + std::to_string(i + 1) + ". " + base::printable(report.findings[i].what) + "\n";
+    for (const std::string& command : report.findings[i].commands) text += "     " + command + "\n";
   }
   return text;
 }

@@ -12,56 +12,43 @@
 
 #include <etcdserverpb/rpc.pb.h>
 
-#include "probes/page_facts.h"
+#include "finding.h"
+#include "probes/endpoint_answer.h"
+#include "probes/key_sizes.h"
 
 namespace etcdpp::ctl {
 
-/// What has come from one address, or why nothing has.
-struct EndpointAnswer {
-  std::string endpoint;
-  std::optional<etcdserverpb::StatusResponse> status{};
-  std::optional<etcdserverpb::MemberListResponse> members{};  ///< A learner does not tell them.
-  std::string error{};
-  std::chrono::nanoseconds took{};
-};
-
-/// What a member has answered, or why it has not.
-struct MemberAnswer {
-  etcdserverpb::Member member;
-  std::string endpoint;  ///< that was asked; empty if the member advertises none
-  std::optional<etcdserverpb::StatusResponse> status{};
-  /// With a status: why the member had to be asked at a given endpoint, and not at the one that it advertises.
-  std::string error{};
-  std::chrono::nanoseconds took{};
-  /// Another member answers at its endpoint, so nobody knows whether this one runs.
-  bool hidden = false;
-  /// The members that this one knows, and whether they are learners.
-  std::optional<std::map<std::uint64_t, bool>> known_members{};
+/// What a member has answered, or why it has not. If it has a status and an obstacle, it had to be asked at a given
+/// endpoint, and the obstacle is at the one that it advertises.
+struct MemberAnswer : EndpointAnswer {
+  etcdserverpb::Member member{};
 
   // ClusterSurvey::examine() adds the following.
-  PageFacts page{};
   /// Empty if a linearizable read has succeeded, which proves that a majority is there.
   std::optional<std::string> read_error{};
   /// Of the same revision for all members.
   std::optional<etcdserverpb::HashKVResponse> hash{};
+  std::string hash_error{};  ///< why there is none
   /// Two answers had the same applied index and revision, so these belong together.
   bool steady = false;
 
   /// "leader", "follower", "learner", "no leader", "diverged", "not started", "unknown" or "no answer".
   std::string role() const;
-  /// The name, or "Member " and the id.
+  /// The name, or "Member " and the id. If the list of members is not known, it is the endpoint.
   std::string title() const;
+  /// The same for Finding::subjects, where an id stands alone.
+  std::string subject() const;
+  /// It has told something itself, if only on its page.
+  bool speaks() const { return status || page.id != 0; }
+  bool has_leader() const { return status ? status->leader() != 0 : page.has_leader; }
+  /// Another member answers at its endpoint.
+  bool hidden() const;
   /// It has found that its data differ from those of a majority, and refuses clients.
   bool diverged() const;
   /// It votes, and nothing is known that would keep it from carrying out a command.
   bool serves() const;
-};
-
-/// Something that is wrong with a cluster or soon will be, in whole sentences, and the commands that fix it. They can
-/// run as they are, in the cluster's present state.
-struct Problem {
-  std::string what;
-  std::vector<std::string> commands{};
+  /// The members that this one knows, and whether they are learners.
+  std::optional<std::map<std::uint64_t, bool>> known_members() const;
 };
 
 /// The members whose keys are not those of the others.
@@ -75,9 +62,15 @@ struct ClusterReport {
   std::uint64_t cluster_id = 0;
   /// Empty if no endpoint has told the members.
   std::vector<MemberAnswer> members{};
+  /// Only within findings_of(): `members` has no more than the pages /metrics tell.
+  bool members_inferred = false;
   std::vector<etcdserverpb::AlarmMember> alarms{};
   /// The endpoints that the user has given.
   std::vector<EndpointAnswer> given{};
+  /// Measured only where space is short.
+  std::optional<KeySizes> keys{};
+  /// What the rules of the folder `findings` make of the answers, the most urgent first.
+  std::vector<Finding> findings{};
   /// What could not be checked, in whole sentences.
   std::vector<std::string> notes{};
   std::int64_t now_seconds = 0;  ///< since 1970
@@ -87,6 +80,7 @@ struct ClusterReport {
   std::function<base::ShellCommand(const std::vector<std::string>& endpoints)> command_at =
       [](const std::vector<std::string>&) { return base::ShellCommand("etcdppctl"); };
 
+  bool lists_members() const { return !members.empty() && !members_inferred; }
   /// The members, or else the given endpoints in their place.
   std::vector<MemberAnswer> lines() const;
   /// The columns kReportHeadings, a row for each of the lines().
@@ -95,9 +89,20 @@ struct ClusterReport {
   std::size_t voters() const;
   /// The voters that answer, without `left_out`.
   std::size_t answering_voters(std::uint64_t left_out = 0) const;
+  /// How many voters are a majority.
+  std::size_t needed() const { return voters() / 2 + 1; }
+  /// A member that has signs of life from this one, if possible the leader, or null.
+  const MemberAnswer* listener_of(const MemberAnswer& answer) const;
+  /// Whether anything shows that its process runs: an answer, a handshake, or the word of another member.
+  bool runs(const MemberAnswer& answer) const;
+  /// Whether a read has succeeded or, if none was tried, a member has a leader, which steps down without a majority.
+  bool shows_majority() const;
+  bool has_alarm(etcdserverpb::AlarmType type) const;
   /// The leader of the highest term that any member knows, or 0.
   std::uint64_t leader() const;
   Dissent dissent() const;
+  /// It has diverged, or is outvoted.
+  bool has_wrong_keys(const MemberAnswer& answer) const;
   /// Whether all voting members have told hashes that can be compared.
   bool hashes_compared() const;
   /// Whether the answers contradict each other in a way that may be over in a moment, as during an election.
@@ -108,42 +113,34 @@ struct ClusterReport {
   /// Begins a command that reaches only such members: with the given endpoints if they do, otherwise with theirs.
   base::ShellCommand command(std::uint64_t left_out = 0) const;
 
-  // cluster_problems.cc has the following functions.
+  /// The finding that nobody can write for lack of a majority or a leader, or null.
+  const Finding* standstill() const;
 
-  /// The most urgent ones first.
-  std::vector<Problem> problems() const;
-  /// The first of them, if nobody can write for lack of a majority or a leader, or if no member was found.
-  std::optional<Problem> standstill() const;
-  /// Why `make-room` or `member replace` cannot do its work now, if it cannot.
+  // cluster_changes.cc has the following functions. Each says why a command cannot do its work now, if it cannot.
+
+  std::optional<std::string> obstacle_to_changes() const;
   std::optional<std::string> obstacle_to_room() const;
   std::optional<std::string> obstacle_to_replacement(const MemberAnswer& lost) const;
 };
 
 inline const std::vector<std::string> kReportHeadings{"NAME", "ID", "CLIENT ADDRS", "ROLE", "VERSION", "DB SIZE", "IN USE", "RAFT INDEX", "ANSWERED IN", "PROGRAM"};
 
-/// The notes, and the problems as numbered paragraphs, each followed by its commands. If there are none, it says so.
-std::string problems_text(const ClusterReport& report);
+/// The notes, and the findings as numbered paragraphs, each followed by its commands. If there are none, it says so.
+std::string findings_text(const ClusterReport& report);
 
 /// The alarm in one of the errors of a StatusResponse, such as "memberID:7 alarm:NOSPACE".
 std::optional<etcdserverpb::AlarmMember> alarm_in(const std::string& error);
 
-/// Whether a member has the alarm NOSPACE because its disk is full. Its database is far below the quota in that case.
-bool has_full_disk(const MemberAnswer& answer);
 /// Whether this is the error with which etcdppd tells in its status that its disk or those of a majority are full.
 bool is_about_room(const std::string& error);
 /// That error, without the name of the program.
 std::optional<std::string> lack_of_room(const etcdserverpb::StatusResponse& status);
 /// Whether it says that no majority has room.
 bool refuses_puts(const etcdserverpb::StatusResponse& status);
-/// The size that counts against the quota after `make-room`, which cannot defragment a learner. etcdpp counts only the
-/// part that is in use, and etcd the whole file.
-std::int64_t size_of_learner(const MemberAnswer& answer, const etcdserverpb::StatusResponse& status);
 
 /// A size from a server's answer, such as "25 MB". A negative size counts as 0.
 std::string size_text(std::int64_t bytes);
 
-/// The part of the quota from which on the operator should act.
-inline constexpr double kNearlyFull = 0.8;
 /// A part of the error in the status of a member that has diverged.
 inline constexpr const char* kDivergedError = "the data of this member differ";
 

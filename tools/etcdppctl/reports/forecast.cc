@@ -24,7 +24,7 @@ Outcome<Forecast> forecast_without(const ClusterReport& report, std::uint64_t me
   if (leaving == report.members.end()) return would_be_refused("member not found");
   const std::string name = leaving->member.name().empty() ? "" : " (" + base::printable(leaving->member.name()) + ")";
   std::string what = "This would remove member " + hex(member) + name + " for good. ";
-  if (const auto standstill = report.standstill())
+  if (const Finding* const standstill = report.standstill())
     return Forecast{.what = what + "But the cluster cannot change its members now. " + standstill->what};
   if (leaving->member.islearner()) return Forecast{.what = what + "It is a learner, so the cluster can write as before."};
   std::int64_t voters = 0, answering = 0;

@@ -4,7 +4,6 @@
 #include <array>
 #include <cmath>
 #include <cstdio>
-#include <set>
 
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/human_bytes.h>
@@ -42,13 +41,13 @@ void add_requests(TopReading& reading, const std::string& member, const MemberLo
 }
 
 /// One note for each sentence, because the live view cuts long lines.
-void add_sentences(std::vector<std::string>& notes, const Problem& problem) {
-  for (std::string_view rest = problem.what; !rest.empty();) {
+void add_sentences(std::vector<std::string>& notes, const Finding& finding) {
+  for (std::string_view rest = finding.what; !rest.empty();) {
     const std::size_t end = std::min(rest.find(". "), rest.size() - 1) + 1;
     notes.emplace_back(rest.substr(0, end));
     rest.remove_prefix(std::min(end + 1, rest.size()));
   }
-  for (const std::string& command : problem.commands) notes.push_back("  " + command);
+  for (const std::string& command : finding.commands) notes.push_back("  " + command);
 }
 
 std::int64_t newest_revision(const ClusterReport& cluster) {
@@ -94,8 +93,7 @@ TopReading compare_samples(const TopSample& before, const TopSample& now) {
   std::uint64_t newest = 0;
   for (const MemberAnswer& answer : now.cluster.members)
     if (answer.status) newest = std::max(newest, answer.status->raftindex());
-  std::set<std::string> troubles;
-  if (const auto standstill = now.cluster.standstill()) add_sentences(reading.notes, *standstill);
+  for (const Finding& finding : now.cluster.findings) add_sentences(reading.notes, finding);
   for (const MemberAnswer& answer : now.cluster.lines()) {
     const std::uint64_t id = answer.member.id();
     TopMember member{.name = id == 0 ? answer.endpoint : answer.member.name().empty() ? hex(id) : answer.member.name(), .id = id, .role = answer.role(), .error = answer.error};
@@ -104,9 +102,6 @@ TopReading compare_samples(const TopSample& before, const TopSample& now) {
       member.behind = newest - std::min(newest, answer.status->raftappliedindex());
       member.db_size = answer.status->dbsize();
       member.db_in_use = answer.status->dbsizeinuse();
-      troubles.insert(answer.status->errors().begin(), answer.status->errors().end());
-    } else {
-      reading.notes.push_back(member.name + (answer.hidden ? " cannot be checked: " : " does not answer: ") + answer.error);
     }
     const auto first = before.loads.find(id), second = now.loads.find(id);
     if (first != before.loads.end() && second != now.loads.end()) member.load = load_between(first->second, second->second, reading.seconds);
@@ -115,7 +110,6 @@ TopReading compare_samples(const TopSample& before, const TopSample& now) {
   }
   std::ranges::stable_sort(reading.slowest, std::greater{}, &TopRequest::mean_seconds);
   reading.slowest.resize(std::min(reading.slowest.size(), kSlowestShown));
-  for (const std::string& trouble : troubles) reading.notes.push_back("a member reports: " + trouble);
   if (!now.writes.error.empty()) reading.notes.push_back("the prefixes are not counted any more: " + now.writes.error);
   for (const auto& [prefix, heat] : now.writes.prefixes)
     if (reading.seconds > 0) reading.prefixes.push_back({prefix, static_cast<double>(heat.writes) / reading.seconds, static_cast<double>(heat.bytes) / reading.seconds});

@@ -86,12 +86,12 @@ TEST_CASE("top: the slowest requests are those of the last interval") {
 TEST_CASE("top: a member that has started again has no load yet, and a silent one is named") {
   TopSample now = sample_at(12, 70, 100, 20);
   now.cluster.members[1].status.reset();
-  now.cluster.members[1].error = "connection refused\x1b[2J";
+  now.cluster.findings = {{"member-stopped", {"m2"}, "m2 does not answer: connection refused\x1b[2J. Start it."}};
   now.loads.erase(2);
   const TopReading reading = compare_samples(sample_at(10, 50, 100, 100), now);
   CHECK(!reading.members[0].load);
   CHECK(!reading.members[1].answers);
-  CHECK(top_text(reading).find("m2 does not answer: connection refused\\x1b[2J\n") != std::string::npos);
+  CHECK(top_text(reading).find("m2 does not answer: connection refused\\x1b[2J.\nStart it.\n") != std::string::npos);
 }
 
 TEST_CASE("top: numbers in JSON have at most three decimals") {

@@ -2,14 +2,16 @@
 
 #include <algorithm>
 #include <limits>
+#include <set>
 #include <thread>
+#include <tuple>
 #include <utility>
 
 #include <etcdpp/client/tls.h>
 
+#include "findings/findings.h"
+#include "findings/space.h"
 #include "printed_command.h"
-#include "probes/metrics_page.h"
-#include "probes/silence.h"
 #include "session.h"
 #include "text/go_text.h"
 
@@ -21,29 +23,15 @@ namespace {
 
 /// A member reads its whole database for a hash. Up to this size, that takes a fraction of a second.
 constexpr std::int64_t kLargestHashed = 100'000'000;
-constexpr auto kSecondLook = std::chrono::milliseconds(500);
+constexpr auto kNextLook = std::chrono::seconds(kFreshSignSeconds);
+/// An election is over by then.
+constexpr auto kLastLook = std::chrono::seconds(2);
+constexpr auto kSlowAnswer = std::chrono::milliseconds(900);
+constexpr auto kLongestMeasuring = std::chrono::milliseconds(60'000);
 /// Each round may find new members, or wait for a silent one while the other answers grow old.
 constexpr int kMostRounds = 3;
 
-bool is_deadline(const base::Error& error) { return client::description(error) == "context deadline exceeded"; }
-
-std::string error_of_call(const base::Error& error) { return is_deadline(error) ? "there was no answer in time" : client::description(error); }
-
-void ask_endpoint(EndpointAnswer& answer, client::Client& client, client::CallOptions how) {
-  const auto token = client.log_in(how);
-  const auto started = std::chrono::steady_clock::now();
-  auto status = token ? client.status({}, how) : token.error();
-  answer.took = std::chrono::steady_clock::now() - started;
-  if (!status) {
-    answer.error = is_deadline(status.error()) ? reason_of_silence(answer.endpoint) : client::description(status.error());
-    if (!token && is_deadline(token.error())) answer.error += " (the login of --user also needs a majority of the members)";
-    return;
-  }
-  answer.status = std::move(*status);
-  if (answer.status->islearner()) answer.error = "it is a learner";
-  else if (auto members = client.member_list({}, how)) answer.members = std::move(*members);
-  else answer.error = error_of_call(members.error());
-}
+std::chrono::milliseconds limit_of(client::CallOptions how) { return how.timeout.value_or(std::chrono::seconds(5)); }
 
 bool is_from(const EndpointAnswer& answer, std::uint64_t cluster_id) { return answer.status && answer.status->header().cluster_id() == cluster_id; }
 
@@ -61,26 +49,36 @@ std::vector<std::string> advertised_endpoints(const pb::MemberListResponse& list
   return endpoints;
 }
 
+/// The given endpoint whose cluster most others belong to, if possible one that has told the members. It may be null.
+const EndpointAnswer* first_of_cluster(const std::vector<EndpointAnswer>& given) {
+  const auto weight = [&](const EndpointAnswer& answer) {
+    const auto fellows = std::ranges::count_if(given, [&](const EndpointAnswer& other) { return answer.status && is_from(other, answer.status->header().cluster_id()); });
+    return std::tuple(answer.members.has_value(), fellows, answer.members ? answer.members->members_size() : 0);
+  };
+  const auto best = std::ranges::max_element(given, {}, weight);
+  return best != given.end() && best->status ? &*best : nullptr;
+}
+
+/// What has come from the first URL that the member advertises, unless that was the answer of another member.
+EndpointAnswer advertised_answer(const pb::Member& member, const std::vector<EndpointAnswer>& advertised, std::uint64_t cluster_id) {
+  if (member.clienturls().empty()) return {.obstacle = member.name().empty() ? Obstacle::kNotStarted : Obstacle::kNoAddress, .error = "it advertises no client URL"};
+  const EndpointAnswer& answer = *std::ranges::find(advertised, member.clienturls(0), &EndpointAnswer::endpoint);
+  const std::uint64_t id = answer.status ? answer.status->header().member_id() : answer.page.id;
+  const bool foreign = answer.status && !is_from(answer, cluster_id);
+  if (!foreign && (id == 0 || id == member.id())) return answer;
+  return {.endpoint = answer.endpoint,
+          .url = answer.url,
+          .obstacle = foreign ? Obstacle::kOtherCluster : Obstacle::kOtherMember,
+          .error = "member " + hex(id) + (foreign ? " of another cluster" : "") + " answers in its place"};
+}
+
 MemberAnswer answer_of(const pb::Member& member, const std::vector<EndpointAnswer>& advertised, const ClusterReport& report) {
-  MemberAnswer result{.member = member, .endpoint = member.clienturls().empty() ? "" : member.clienturls(0)};
-  const auto is_own = [&](const EndpointAnswer& answer) { return is_from(answer, report.cluster_id) && answer.status->header().member_id() == member.id(); };
-  auto own = std::ranges::find(advertised, result.endpoint, &EndpointAnswer::endpoint);
-  if (own == advertised.end() || !is_own(*own)) {
-    const bool taken = own != advertised.end() && own->status;
-    if (taken) result.error = "member " + hex(own->status->header().member_id()) + (is_from(*own, report.cluster_id) ? "" : " of another cluster") + " answers in its place";
-    else result.error = own == advertised.end() ? "it advertises no client URL" : own->error;
-    own = std::ranges::find_if(report.given, is_own);
-    result.hidden = taken && own == report.given.end();
-    if (own == report.given.end()) return result;
-    if (!result.endpoint.empty()) result.error = "at " + result.endpoint + ", " + result.error;
-    result.endpoint = own->endpoint;
-  }
-  result.status = own->status;
-  result.took = own->took;
-  if (own->members) {
-    result.known_members.emplace();
-    for (const pb::Member& known : own->members->members()) (*result.known_members)[known.id()] = known.islearner();
-  }
+  const EndpointAnswer told = advertised_answer(member, advertised, report.cluster_id);
+  const auto given = std::ranges::find_if(report.given, [&](const EndpointAnswer& answer) { return is_from(answer, report.cluster_id) && answer.status->header().member_id() == member.id(); });
+  if (told.status || given == report.given.end()) return {told, member};
+  MemberAnswer result{*given, member};
+  result.obstacle = told.obstacle;
+  result.error = told.endpoint.empty() ? told.error : "at " + told.endpoint + ", " + told.error;
   return result;
 }
 
@@ -91,11 +89,21 @@ std::string try_read(client::Client& client, client::CallOptions how) {
   request.set_count_only(true);
   how.require_leader = true;
   const auto read = client.range(request, how);
-  if (read) return {};
-  std::string error = error_of_call(read.error());
-  for (const char* harmless : {"permission denied", "user name is empty", "corrupt cluster"})
-    if (error.contains(harmless)) return {};
-  return error;
+  if (read || obstacle_of_refusal(read.error()) != Obstacle::kRefusal || read.error().context == "etcdserver: corrupt cluster") return {};
+  return words_of_error(read.error());
+}
+
+/// Whether the report shows what an election, a start or a stop causes for a moment.
+bool may_pass(const ClusterReport& report) {
+  constexpr FindingId kPassing[] = {"no-majority", "peer-link", "member-out-of-reach", "member-cut-off", "no-leader", "member-not-serving", "no-read"};
+  return report.unsettled() || std::ranges::any_of(report.findings, [&](const Finding& finding) { return std::ranges::find(kPassing, finding.id) != std::end(kPassing); });
+}
+
+Outcome<ClusterReport> with_members(Outcome<ClusterReport> report) {
+  if (!report || !report->members.empty()) return report;
+  std::string states;
+  for (const EndpointAnswer& answer : report->given) states += "; " + answer.endpoint + ": " + (answer.status ? answer.list_error : answer.error);
+  return fail(kError, "no endpoint tells the members of the cluster" + states);
 }
 
 }  // namespace
@@ -106,23 +114,66 @@ std::string ClusterSurvey::identity_of(const std::string& endpoint) const {
   return client::url_of(*where, client::uses_tls(*where, options_.tls));
 }
 
+void ClusterSurvey::ask_line(Line& line, client::CallOptions how) {
+  const auto started = std::chrono::steady_clock::now();
+  line.answer = ask_endpoint(*line.client, limit_of(how));
+  line.slow = !line.answer->status && std::chrono::steady_clock::now() - started > kSlowAnswer;
+}
+
+// A learner and a member that has diverged take no login, but the token of another member. A member without a leader cannot
+// log in, but may answer without: if users are off, by the name in a certificate, or as etcd before 3.6 does.
+void ClusterSurvey::ask_without_login(Line& line, client::CallOptions how) {
+  client::Options options = line.client->options();
+  options.username.clear();
+  if (line.answer->obstacle == Obstacle::kRefusal) {
+    for (const auto& [url, other] : lines_)
+      if (options.token.empty() && other.answer && other.answer->status && !other.answer->without_login) options.token = other.client->log_in(how).value_or("");
+  }
+  auto client = client::Client::open(std::move(options));
+  if (!client) return;
+  EndpointAnswer answer = ask_endpoint(**client, limit_of(how));
+  if (!answer.status) return;
+  answer.without_login = true;
+  line = {.client = std::move(*client), .answer = std::move(answer)};
+}
+
+void ClusterSurvey::forget_answers() {
+  for (auto& [url, line] : lines_) {
+    if (line.slow) continue;
+    if (line.answer && line.answer->without_login) line.client.reset();
+    line.answer.reset();
+  }
+}
+
 std::vector<EndpointAnswer> ClusterSurvey::ask_each(const std::vector<std::string>& endpoints, client::CallOptions how) {
-  std::vector<EndpointAnswer> answers(endpoints.size());
+  std::set<Line*> asked;
   std::vector<std::jthread> threads;
-  for (std::size_t i = 0; i < endpoints.size(); ++i) {
-    EndpointAnswer& answer = answers[i];
-    answer.endpoint = endpoints[i];
-    const std::string identity = identity_of(answer.endpoint);
-    if (!clients_.contains(identity)) {
-      if (auto opened = session_.client_of(answer.endpoint)) clients_[identity] = std::move(*opened);
-      else silent_[identity] = client::description(opened.error());
+  for (const std::string& endpoint : endpoints) {
+    Line& line = lines_[identity_of(endpoint)];
+    if (asked.contains(&line) || line.answer) continue;
+    if (!line.client) {
+      client::Options options = options_;
+      options.endpoints = {endpoint};
+      auto opened = client::Client::open(std::move(options));
+      if (opened) line.client = std::move(*opened);
+      else line.answer = EndpointAnswer{.obstacle = Obstacle::kNoAddress, .error = client::description(opened.error())};
     }
-    if (silent_.contains(identity)) answer.error = silent_.at(identity);
-    else threads.emplace_back([&answer, how, &client = *clients_.at(identity)] { ask_endpoint(answer, client, how); });
+    if (!line.client) continue;
+    asked.insert(&line);
+    threads.emplace_back([this, &line, how] { ask_line(line, how); });
   }
   threads.clear();
-  for (const EndpointAnswer& answer : answers)
-    if (!answer.status) silent_[identity_of(answer.endpoint)] = answer.error;
+  for (Line* line : asked) {
+    const EndpointAnswer& answer = *line->answer;
+    const bool no_login = answer.obstacle == Obstacle::kRefusal || (answer.obstacle == Obstacle::kLoginWaits && !answer.page.has_leader);
+    if (no_login && !answer.page.starting && !options_.username.empty()) ask_without_login(*line, how);
+  }
+  std::vector<EndpointAnswer> answers;
+  for (const std::string& endpoint : endpoints) {
+    answers.push_back(*lines_.at(identity_of(endpoint)).answer);
+    answers.back().endpoint = endpoint;
+    answers.back().url = identity_of(endpoint);
+  }
   return answers;
 }
 
@@ -132,22 +183,23 @@ ClusterReport ClusterSurvey::gather(client::CallOptions how) {
   report.command_at = [&session = session_](const std::vector<std::string>& endpoints) { return endpoints.empty() ? printed_command(session) : printed_command(session, endpoints); };
   report.now_seconds = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
   report.given = ask_each(options_.endpoints, how);
-  auto first = std::ranges::find_if(report.given, [](const EndpointAnswer& answer) { return answer.members.has_value(); });
-  if (first == report.given.end()) first = std::ranges::find_if(report.given, [](const EndpointAnswer& answer) { return answer.status.has_value(); });
-  if (first == report.given.end()) return report;
+  const EndpointAnswer* const first = first_of_cluster(report.given);
+  if (!first) return report;
   report.cluster_id = first->status->header().cluster_id();
   if (!first->members) return report;
 
   EndpointAnswer best = *first;
   prefer_newer(best, report.given);
   std::vector<EndpointAnswer> advertised;
+  const auto slow_lines = [this] { return std::ranges::count_if(lines_, [](const auto& line) { return line.second.slow; }); };
+  std::ptrdiff_t were_slow = 0;
   for (int round = 1;; ++round) {
     const std::vector<std::string> endpoints = advertised_endpoints(*best.members);
-    const std::size_t were_silent = silent_.size();
     advertised = ask_each(endpoints, how);
     if (round == kMostRounds) break;
     prefer_newer(best, advertised);
-    if (silent_.size() == were_silent && advertised_endpoints(*best.members) == endpoints) break;
+    if (std::exchange(were_slow, slow_lines()) == slow_lines() && advertised_endpoints(*best.members) == endpoints) break;
+    forget_answers();
     report.given = ask_each(options_.endpoints, how);
   }
   for (const pb::Member& member : best.members->members()) report.members.push_back(answer_of(member, advertised, report));
@@ -166,31 +218,27 @@ void ClusterSurvey::look_closer(ClusterReport& report, client::CallOptions how) 
     hash.set_revision(std::min(hash.revision(), answer.status->header().revision()));
     small = small && answer.status->dbsizeinuse() <= kLargestHashed;
   }
-  const bool compares = report.answering_voters() > 1;
-  std::vector<std::string> page_errors(report.members.size());
+  const bool compares = report.answering_voters() > 1, affordable = small || report.has_alarm(pb::CORRUPT);
   std::vector<std::jthread> threads;
-  for (std::size_t i = 0; i < report.members.size(); ++i) {
-    MemberAnswer& answer = report.members[i];
-    if (!answer.status) continue;
-    threads.emplace_back([&, &page_error = page_errors[i], &client = *clients_.at(identity_of(answer.endpoint))] {
-      const auto page = metrics_page(answer.endpoint, session_.tls(), how.timeout.value_or(std::chrono::seconds(5)));
-      if (page) answer.page = read_page_facts(*page);
-      else page_error = page.error().context;
-      if (answer.member.islearner()) return;
+  for (MemberAnswer& answer : report.members) {
+    if (!answer.status || answer.member.islearner()) continue;
+    threads.emplace_back([&, &client = *lines_.at(answer.url).client] {
       if (answer.status->leader() != 0 && !answer.diverged()) answer.read_error = try_read(client, how);
-      if (!compares || !small) return;
+      if (!affordable) answer.hash_error = "a database is larger than " + size_text(kLargestHashed);
+      if (!compares || !affordable) return;
       // A compaction may have removed that revision meanwhile.
       if (auto hashed = client.hash_kv(hash, how)) answer.hash = std::move(*hashed);
+      else answer.hash_error = answer.title() + " has not told its hash (" + words_of_error(hashed.error()) + ")";
     });
   }
-  threads.clear();
-  for (std::size_t i = 0; i < report.members.size(); ++i)
-    if (!page_errors[i].empty())
-      report.notes.push_back("The program and the certificates of " + report.members[i].title() + " are not known, because its page /metrics cannot be read: " + page_errors[i] + ".");
-  if (compares && report.answering_voters() == report.voters() && !report.hashes_compared())
-    report.notes.push_back("The hashes of the keys were not compared, because " +
-                           (small ? "not all members could tell that of the same revisions" : "a database is larger than " + size_text(kLargestHashed)) +
-                           ". The command `endpoint hashkv` shows them.");
+}
+
+void ClusterSurvey::measure(ClusterReport& report, std::chrono::milliseconds limit) {
+  // The leader has enough to do.
+  const std::vector<std::string> serving = report.serving_endpoints();
+  if (serving.empty()) return;
+  const MemberAnswer& answer = *std::ranges::find_if(report.members, [&](const MemberAnswer& one) { return one.status && one.endpoint == serving.back(); });
+  report.keys = measure_keys(*lines_.at(answer.url).client, answer.page.compact_revision, limit);
 }
 
 Outcome<ClusterReport> ClusterSurvey::ask(client::CallOptions how) {
@@ -199,32 +247,45 @@ Outcome<ClusterReport> ClusterSurvey::ask(client::CallOptions how) {
   const auto client = session_.client_before_login();
   if (!client) return std::unexpected(client.error());
   options_ = (*client)->options();
-  silent_.clear();
-  return gather(how);
+  // A slow login must not look like a fault of the member.
+  options_.dial_timeout = std::max(options_.dial_timeout, limit_of(how));
+  for (auto& [url, line] : lines_) line.slow = false;
+  forget_answers();
+  ClusterReport report = gather(how);
+  report.findings = findings_of(report);
+  return report;
 }
 
-Outcome<ClusterReport> ClusterSurvey::examine(client::CallOptions how) {
-  auto first = ask(how);
-  if (!first) return first;
-  look_closer(*first, how);
-  if (!first->unsettled()) return first;
-  std::this_thread::sleep_for(kSecondLook);
-  ClusterReport second = gather(how);
-  look_closer(second, how);
-  for (MemberAnswer& answer : second.members) {
-    const MemberAnswer* const before = first->find(answer.member.id());
-    answer.steady = answer.status && before && before->status && answer.status->raftappliedindex() == before->status->raftappliedindex() &&
-                    answer.status->header().revision() == before->status->header().revision();
+Outcome<ClusterReport> ClusterSurvey::examine(client::CallOptions how, std::optional<std::chrono::milliseconds> keys_limit) {
+  auto report = ask(how);
+  if (!report) return report;
+  look_closer(*report, how);
+  report->findings = findings_of(*report);
+  for (const auto last = std::chrono::steady_clock::now() + kLastLook; may_pass(*report) && std::chrono::steady_clock::now() < last;) {
+    std::this_thread::sleep_for(kNextLook);
+    forget_answers();
+    const ClusterReport earlier = std::exchange(*report, gather(how));
+    look_closer(*report, how);
+    for (MemberAnswer& answer : report->members) {
+      const MemberAnswer* const before = earlier.find(answer.member.id());
+      answer.steady = answer.status && before && before->status && answer.status->raftappliedindex() == before->status->raftappliedindex() &&
+                      answer.status->header().revision() == before->status->header().revision();
+    }
+    report->findings = findings_of(*report);
   }
-  return second;
+  if (keys_limit && is_short_of_space(*report)) {
+    measure(*report, *keys_limit);
+    report->findings = findings_of(*report);
+  }
+  report->notes = notes_of(*report);
+  return report;
 }
 
-Outcome<ClusterReport> survey_members(Session& session) {
-  auto report = ClusterSurvey(session).examine(session.short_call());
-  if (!report || !report->members.empty()) return report;
-  std::string states;
-  for (const EndpointAnswer& answer : report->given) states += "; " + answer.endpoint + ": " + answer.error;
-  return fail(kError, "no endpoint tells the members of the cluster" + states);
+Outcome<ClusterReport> survey_members(Session& session) { return with_members(ClusterSurvey(session).examine(session.short_call(), std::nullopt)); }
+
+Outcome<ClusterReport> survey_space(Session& session) {
+  const client::CallOptions how = session.short_call();
+  return with_members(ClusterSurvey(session).examine(how, std::max(limit_of(how), kLongestMeasuring)));
 }
 
 Outcome<std::unique_ptr<client::Client>> serving_client(Session& session, const ClusterReport& report, std::uint64_t left_out) {

@@ -19,8 +19,6 @@ class Sampler {
   Outcome<TopSample> take();
 
  private:
-  void read_pages(TopSample& sample);
-
   Session& session_;
   ClusterSurvey survey_;
   const std::size_t prefixes_;

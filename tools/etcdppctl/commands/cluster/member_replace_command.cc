@@ -65,7 +65,7 @@ Outcome<> run_replace(Session& session) {
   const auto lost = find_member(*report, session.arguments().front());
   if (!lost) return std::unexpected(lost.error());
   if (const auto obstacle = report->obstacle_to_replacement(**lost))
-    return fail(kError, *obstacle + ((*lost)->status || (*lost)->hidden ? "" : "; see `" + printed_command(session).word("status").text() + "`"));
+    return fail(kError, *obstacle + ((*lost)->status || (*lost)->hidden() ? "" : "; see `" + printed_command(session).word("status").text() + "`"));
   const pb::Member& member = (*lost)->member;
   if (session.flags.boolean("dry-run")) {
     session.io.out << "This would remove " << member.name() << " with the id " << hex(member.id()) << " from the cluster, and add a new member " << member.name() << " with another id at "
@@ -92,7 +92,7 @@ Command member_replace_command() {
           .summary = "Replaces a member whose data are lost or wrong by a new one with the same name and addresses",
           .arguments = "<name or member id>",
           .details = "Removes a member whose data are lost, adds a new one with the same name and addresses, and shows the settings to start it with.\n"
-                     "A member that still answers is replaced only if its keys differ from those of a majority.",
+                     "A member that still answers, or that another member hears, is replaced only if its keys differ from those of a majority.",
           .examples = "$ etcdppctl member replace --dry-run m3\n$ etcdppctl member replace m3",
           .flags = {{"dry-run", 0, FlagKind::kBool, "false", "say what would be done, and change nothing"}},
           .run = run_replace,

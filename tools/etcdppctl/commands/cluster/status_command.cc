@@ -9,7 +9,7 @@ Outcome<> run_cluster_status(Session& session) {
   const auto report = ClusterSurvey(session).examine(session.short_call());
   if (!report) return std::unexpected(report.error());
   if (auto printed = session.printer->cluster(*report); !printed) return printed;
-  if (!report->problems().empty()) return fail(kError, "");
+  if (!report->findings.empty()) return fail(kError, "");
   return {};
 }
 
@@ -20,10 +20,11 @@ Command status_command() {
           .group = "Cluster maintenance commands",
           .summary = "Shows all members, what is wrong with the cluster, and the commands that fix it",
           .details = "Asks the endpoints for the list of all members, and then each member. The cluster is well if all answer, agree on the\n"
-                     "leader and the members, serve a linearizable read, have no alarm, and have no certificate that expires within 30 days.\n"
-                     "The hashes of databases up to 100 MB are compared, too. Nothing is written.\n\n"
+                     "leader, the members and the time, reach each other, serve a linearizable read, and have room and sound certificates.\n"
+                     "The hashes of databases up to 100 MB are compared, too. If space is short, it reads all keys to tell what takes it.\n"
+                     "Nothing is written. Causes come first, and a command that destroys something is offered only if it is shown to be needed.\n\n"
                      "The exit code is 1 if there is something to do.",
-          .examples = "$ etcdppctl status\n$ etcdppctl status -w json | jq '.problems[].what'",
+          .examples = "$ etcdppctl status\n$ etcdppctl status -w json | jq '.problems[] | {id, subjects, what}'",
           .flags = {},
           .run = run_cluster_status,
           .children = {},

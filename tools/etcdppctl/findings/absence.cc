@@ -1,0 +1,135 @@
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "rules.h"
+
+namespace etcdpp::ctl {
+namespace {
+
+/// What this program has met at the member's endpoint, if it knows one.
+std::string seen_from_here(const MemberAnswer& answer) {
+  return answer.endpoint.empty() ? "" : fmt::format("at {}, {}", answer.endpoint, answer.error);
+}
+
+/// What the cluster can still bear, if it has a majority.
+std::string margin_without(const ClusterReport& report, const MemberAnswer& absent) {
+  const auto running = static_cast<std::size_t>(std::ranges::count_if(
+      report.members, [&](const MemberAnswer& answer) { return !answer.member.islearner() && report.runs(answer); }));
+  if (absent.member.islearner() || running < report.needed() || !report.shows_majority() || !report.lists_members())
+    return "";
+  if (running == report.needed()) return " If one more member fails, nobody can write.";
+  return fmt::format(" The cluster can lose {} more.", running - report.needed());
+}
+
+/// Nothing shows that the member runs.
+Finding lifeless(const ClusterReport& report, const MemberAnswer& answer) {
+  Obstacle obstacle = answer.obstacle;
+  std::vector<std::string> signs;
+  if (!answer.endpoint.empty()) signs.push_back(seen_from_here(answer));
+  // A closed peer port says more than silence, and anything says more than an address that is not found.
+  for (const MemberAnswer& other : report.members) {
+    const auto peer = other.page.peers.find(answer.member.id());
+    if (peer == other.page.peers.end() || obstacle == Obstacle::kRefused) continue;
+    const Obstacle reported = peer->second.obstacle;
+    if (reported != Obstacle::kRefused && (is_silence(obstacle) || !is_silence(reported))) continue;
+    obstacle = reported;
+    signs.push_back(fmt::format("{} reports of its peer URL that {}", other.title(), words_of(reported)));
+  }
+  if (std::ranges::any_of(report.members, [](const MemberAnswer& other) { return other.page.id != 0; }))
+    signs.emplace_back("no member that could be asked hears it");
+  const auto finding = [&](FindingId id, std::string_view verdict, std::string_view advice) -> Finding {
+    return {id,
+            {answer.subject()},
+            fmt::format("{} does not answer, and {}: {}.{} {}", answer.title(), verdict, fmt::join(signs, "; "),
+                        margin_without(report, answer), advice)};
+  };
+  if (obstacle == Obstacle::kRefused)
+    return finding("member-stopped", "does not run",
+                   "Start it again. If it does not start, the last line of its log says what to do.");
+  if (obstacle == Obstacle::kSilent)
+    return finding("member-hangs", "may hang",
+                   "Look at its process, its disk and its log: it may be paused, or wait for a majority since its "
+                   "start. If it hangs, restart it.");
+  return finding("member-unreachable", "cannot be reached",
+                 "Check its machine, its process and the network. It catches up by itself when it is back.");
+}
+
+Finding out_of_reach(const MemberAnswer& answer, const std::string& sign) {
+  return {"member-out-of-reach",
+          {answer.subject()},
+          fmt::format("{} is out of reach from here: {}. But {}. Check the way from this machine to it, and its "
+                      "--listen-client-urls and --advertise-client-urls.",
+                      answer.title(), seen_from_here(answer), sign)};
+}
+
+Finding never_started(const ClusterReport& report, const MemberAnswer& answer) {
+  return {"member-never-started",
+          {answer.subject()},
+          answer.title() + " was added, but " +
+              (report.runs(answer) ? "has not joined yet. It runs, so wait, or look at its log."
+                                   : "has never started. Start it with the settings that `member add` has printed. If "
+                                     "it was added by mistake, remove it by its id.")};
+}
+
+Finding hidden_member(const MemberAnswer& answer) {
+  return {"member-hidden",
+          {answer.subject()},
+          fmt::format("{} cannot be checked: {}. {}", answer.title(), seen_from_here(answer),
+                      answer.obstacle == Obstacle::kOtherCluster
+                          ? "Check whether it was started with another data directory, or advertises a wrong URL."
+                          : "Give each member its own --advertise-client-urls.")};
+}
+
+Finding not_serving(const MemberAnswer& answer, const std::string& why) {
+  return {
+      "member-not-serving", {answer.subject()}, fmt::format("{} runs, but does not serve: {}.", answer.title(), why)};
+}
+
+/// Only its page has answered, or it has refused for a reason that is not about access.
+void look_at_mute_member(const MemberAnswer& answer, Findings& found) {
+  if (answer.diverged() || is_about_access(answer.obstacle)) return;
+  if (answer.page.starting) {
+    found.push_back(not_serving(answer, answer.page.has_leader ? "it is catching up after its start"
+                                                               : "it waits for a majority since its start"));
+  } else if (answer.obstacle == Obstacle::kNoGrpc) {
+    found.push_back({"no-grpc",
+                     {answer.subject()},
+                     fmt::format("{} answers HTTP, but not gRPC, at {}. That may be a URL only for HTTP or for "
+                                 "metrics, or a proxy without HTTP/2. Otherwise look at the member's load and log.",
+                                 answer.title(), answer.endpoint)});
+  } else {
+    found.push_back(not_serving(answer, answer.error));
+  }
+}
+
+}  // namespace
+
+void look_at_absence(const ClusterReport& report, Findings& found) {
+  const bool pages = std::ranges::any_of(report.members, [](const MemberAnswer& one) { return one.page.id != 0; });
+  for (const MemberAnswer& answer : report.members) {
+    if (answer.status) continue;
+    const MemberAnswer* const listener = report.listener_of(answer);
+    if (answer.obstacle == Obstacle::kNotStarted) {
+      found.push_back(never_started(report, answer));
+    } else if (answer.hidden()) {
+      found.push_back(hidden_member(answer));
+    } else if (answer.speaks() || shows_a_process(answer.obstacle)) {
+      if (report.lists_members() || !is_lone_learner(answer)) look_at_mute_member(answer, found);
+    } else if (!report.runs(answer)) {
+      // A member that is cut off itself sees the same.
+      if (answer.endpoint.empty() && !report.shows_majority() && !is_refused_to_peers(report, answer)) continue;
+      const bool in_majority = !pages && report.answering_voters() < report.needed() && report.shows_majority();
+      found.push_back(in_majority ? out_of_reach(answer, "the cluster has a majority, so it may run")
+                                  : lifeless(report, answer));
+    } else if (answer.obstacle == Obstacle::kSilent && !report.shows_majority()) {
+      found.push_back(not_serving(answer, seen_from_here(answer) + ", as if it waited for a majority since its start"));
+    } else if (!answer.endpoint.empty() && !is_about_access(answer.obstacle)) {
+      found.push_back(out_of_reach(
+          answer, listener ? "it runs, and " + listener->title() + " hears it" : "its peer URL shows that it runs"));
+    }
+  }
+}
+
+}  // namespace etcdpp::ctl

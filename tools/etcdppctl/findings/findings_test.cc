@@ -1,0 +1,456 @@
+#include "findings.h"
+
+#include <algorithm>
+#include <fstream>
+#include <functional>
+#include <random>
+#include <set>
+
+#include <doctest/doctest.h>
+
+namespace etcdpp::ctl {
+namespace {
+
+namespace pb = etcdserverpb;
+using enum Obstacle;
+using Report = ClusterReport;
+using Texts = std::vector<std::string>;
+
+constexpr std::int64_t kNow = 1'800'000'000, kDay = 86'400, kMegabyte = 1'000'000;
+
+MemberAnswer sound_member(std::uint64_t id) {
+  MemberAnswer answer;
+  answer.member.set_id(id);
+  answer.member.set_name("m" + std::to_string(id));
+  answer.member.add_peerurls("http://10.0.0." + std::to_string(id) + ":2380");
+  answer.endpoint = answer.url = "http://10.0.0." + std::to_string(id) + ":2379";
+  pb::StatusResponse& status = answer.status.emplace();
+  status.mutable_header()->set_cluster_id(1);
+  status.mutable_header()->set_member_id(id);
+  status.set_version("3.7.4");
+  status.set_leader(1);
+  status.set_raftindex(100);
+  status.set_raftappliedindex(100);
+  status.set_dbsize(kMegabyte);
+  status.set_dbsizeinuse(kMegabyte);
+  status.set_dbsizequota(1000 * kMegabyte);
+  answer.page = {.program = "etcdpp", .id = id, .explains_itself = true, .has_leader = true, .leads = id == 1};
+  for (const std::uint64_t peer : {1, 2, 3})
+    if (peer != id) answer.page.peers[peer] = {true, true, 0.1, kNone, "", 0};
+  answer.clock = ClockReading{0, 1};
+  answer.read_error = "";
+  answer.hash.emplace().set_hash(5);
+  return answer;
+}
+
+/// m1 leads, and its endpoint is given.
+Report sound_cluster() {
+  Report report{.cluster_id = 1, .members = {sound_member(1), sound_member(2), sound_member(3)}, .now_seconds = kNow};
+  report.given = {report.members[0]};
+  report.command_at = [](const Texts& endpoints) {
+    return base::ShellCommand("ctl").word(endpoints.empty() ? "given" : endpoints.front());
+  };
+  return report;
+}
+
+MemberAnswer& m(Report& report, std::uint64_t id) {
+  return report.members.at(id - 1);
+}
+
+/// This program does not get through to the member.
+void bar(Report& report, std::uint64_t id, Obstacle obstacle) {
+  MemberAnswer& answer = m(report, id);
+  const std::string url = answer.url;
+  answer = {{.endpoint = url, .url = url, .obstacle = obstacle, .error = std::string(words_of(obstacle))},
+            answer.member};
+}
+
+/// The other members do not get through to it.
+void cut(Report& report, std::uint64_t id, Obstacle obstacle) {
+  for (MemberAnswer& answer : report.members)
+    if (answer.page.peers.contains(id)) answer.page.peers[id] = {true, false, 60, obstacle};
+}
+
+void stop(Report& report, std::uint64_t id, Obstacle obstacle = kRefused) {
+  bar(report, id, obstacle);
+  cut(report, id, obstacle);
+}
+
+void lose_leader(MemberAnswer& answer) {
+  if (answer.status) answer.status->set_leader(0);
+  answer.page.has_leader = answer.page.leads = false;
+  answer.read_error.reset();
+}
+
+/// The page is all that has come.
+void only_page(EndpointAnswer& answer, Obstacle obstacle) {
+  answer.status.reset();
+  answer.obstacle = obstacle;
+  answer.error = words_of(obstacle);
+}
+
+/// The given endpoint fails, so the members are not known.
+void bar_given(Report& report, Obstacle obstacle) {
+  bar(report, 1, obstacle);
+  report.given = {m(report, 1)};
+  report.members.clear();
+}
+
+void raise(Report& report, const std::string& alarm) {
+  report.alarms.push_back(alarm_in("memberID:2 alarm:" + alarm).value());
+}
+
+/// The sizes are in megabytes, of a quota of 1000.
+void fill(Report& report, std::int64_t file, std::int64_t in_use, std::int64_t keys) {
+  for (MemberAnswer& answer : report.members) {
+    if (!answer.status) continue;
+    answer.status->set_dbsize(file * kMegabyte);
+    answer.status->set_dbsizeinuse(in_use * kMegabyte);
+  }
+  report.keys = KeySizes{.bytes = keys * kMegabyte, .prefixes = {{"/logs/", keys * kMegabyte}}};
+}
+
+void make_etcd(MemberAnswer& answer) {
+  answer.page.program = "etcd";
+  answer.page.explains_itself = false;
+  for (auto& [id, peer] : answer.page.peers) peer = {.member = true, .active = peer.active};
+}
+
+void certify(Report& report, CertificateFile file) {
+  file.use = "peer";
+  file.file = "/etc/m2.pem";
+  m(report, 2).page.certificates.push_back(std::move(file));
+}
+
+void refuse_puts(Report& report) {
+  for (MemberAnswer& answer : report.members) {
+    answer.status->add_errors(
+        "etcdpp: the disk of this member is full (/data), and only its reserve is left; no majority of the members has "
+        "room on its disks, so the cluster refuses puts; free space");
+  }
+}
+
+/// A change of the sound cluster, all findings that it must bring about, and all their commands.
+struct Trouble {
+  Texts ids;
+  std::function<void(Report&)> cause;
+  Texts commands{};
+};
+
+std::vector<Trouble> troubles_of_access() {
+  std::vector<Trouble> troubles;
+  for (const auto& [obstacle, id] :
+       std::vector<std::pair<Obstacle, std::string>>{{kLoginNeeded, "login-needed"},
+                                                     {kLoginRefused, "login-refused"},
+                                                     {kNotPermitted, "not-permitted"},
+                                                     {kTlsNeeded, "tls-needed"},
+                                                     {kTlsNotOffered, "tls-not-offered"},
+                                                     {kOwnCertificateMissing, "client-certificate-missing"},
+                                                     {kOwnCertificateRefused, "client-certificate-refused"},
+                                                     {kCertificateExpired, "certificate-expired"},
+                                                     {kCertificateUntrusted, "certificate-untrusted"},
+                                                     {kCertificateWrongName, "certificate-wrong-name"},
+                                                     {kCertificateUnfit, "certificate-unsuitable"},
+                                                     {kTls, "tls-fails"},
+                                                     {kStranger, "not-a-member"},
+                                                     {kBrokenProxy, "not-a-member"},
+                                                     {kNameNotFound, "name-not-found"}}) {
+    troubles.push_back({{id}, [barrier = obstacle](Report& r) { bar_given(r, barrier); }});
+    troubles.push_back({{id}, [barrier = obstacle](Report& r) { bar(r, 3, barrier); }});
+  }
+  troubles.insert(
+      troubles.end(),
+      {{{"endpoint-is-proxy"}, [](Report& r) { bar_given(r, kGrpcProxy); }},
+       {{}, [](Report& r) { r.given.push_back({.endpoint = "p:1", .url = "p:1", .obstacle = kGrpcProxy}); }},
+       {{"no-member-answers", "endpoint-silent"}, [](Report& r) { bar_given(r, kRefused); }},
+       {{"endpoint-silent"},
+        [](Report& r) { r.given.push_back({.endpoint = "p:1", .url = "p:1", .obstacle = kClosed}); }},
+       {{"other-cluster"}, [](Report& r) { r.given[0].status->mutable_header()->set_cluster_id(9); }},
+       {{"removed-member"}, [](Report& r) { r.given[0].status->mutable_header()->set_member_id(9); }},
+       {{"members-unknown"}, [](Report& r) { r.members.clear(); }},
+       {{"members-unknown"},
+        [](Report& r) { r.members.clear(), only_page(r.given[0], kRefusal), r.given[0].page.learner = true; }},
+       {{"no-grpc"}, [](Report& r) { only_page(m(r, 3), kNoGrpc); }},
+       {{"wrong-client-url"}, [](Report& r) { m(r, 1).obstacle = kRefused; }}});
+  return troubles;
+}
+
+std::vector<Trouble> troubles_of_members() {
+  return {
+      {{"member-stopped"}, [](Report& r) { stop(r, 3); }},
+      {{"member-unreachable"}, [](Report& r) { stop(r, 3, kUnreachable); }},
+      {{"member-hangs"}, [](Report& r) { stop(r, 3, kSilent); }},
+      {{"member-stopped"}, [](Report& r) { bar(r, 3, kClosed), cut(r, 3, kRefused); }},
+      {{"name-not-found", "member-stopped"}, [](Report& r) { bar(r, 3, kNameNotFound), cut(r, 3, kRefused); }},
+      {{"member-out-of-reach"}, [](Report& r) { bar(r, 3, kRefused); }},
+      {{"member-out-of-reach"}, [](Report& r) { bar(r, 3, kRefused), make_etcd(m(r, 1)), make_etcd(m(r, 2)); }},
+      {{"member-out-of-reach", "member-out-of-reach"}, [](Report& r) { bar(r, 2, kUnreachable), bar(r, 3, kSilent); }},
+      {{"member-hidden"}, [](Report& r) { bar(r, 3, kOtherMember); }},
+      {{"member-never-started"}, [](Report& r) { bar(r, 3, kNotStarted), cut(r, 3, kRefused); }},
+      {{"no-majority", "member-stopped", "member-stopped"},
+       [](Report& r) { stop(r, 2), stop(r, 3), lose_leader(m(r, 1)); }},
+      // Nobody can log in, so only the page of m1 is left.
+      {{"no-majority", "member-stopped", "member-stopped", "member-not-serving"},
+       [](Report& r) {
+         stop(r, 2), stop(r, 3), lose_leader(m(r, 1)), only_page(m(r, 1), kLoginWaits);
+         r.given = {m(r, 1)};
+         r.members.clear();
+       }},
+      {{"member-cut-off", "member-not-serving"},
+       [](Report& r) {
+         cut(r, 2, kUnreachable), cut(r, 3, kUnreachable), lose_leader(m(r, 1)), only_page(m(r, 1), kLoginWaits);
+         r.given = {m(r, 1)};
+         r.members.clear();
+       }},
+      {{"login-refused", "member-stopped"},
+       [](Report& r) {
+         stop(r, 3), only_page(m(r, 1), kLoginRefused);
+         r.given = {m(r, 1)};
+         r.members.clear();
+       }},
+      // Certificates have cost the majority.
+      {{"certificate-expired", "certificate-expired", "peer-link", "no-leader"},
+       [](Report& r) { stop(r, 2, kCertificateExpired), stop(r, 3, kCertificateExpired), lose_leader(m(r, 1)); }},
+      {{"peer-link", "member-cut-off"}, [](Report& r) { cut(r, 3, kUnreachable), lose_leader(m(r, 3)); }},
+      {{"peer-link"}, [](Report& r) { cut(r, 3, kRefused), make_etcd(m(r, 1)), make_etcd(m(r, 2)); }},
+      {{"no-leader"}, [](Report& r) { std::ranges::for_each(r.members, lose_leader); }},
+      {{"no-read"}, [](Report& r) { m(r, 3).read_error = "late"; }},
+      {{"member-error"}, [](Report& r) { m(r, 3).status->add_errors("news"); }},
+      {{"member-behind", "member-behind"},
+       [](Report& r) { m(r, 1).status->set_raftindex(9000), m(r, 1).status->set_raftappliedindex(9000); }},
+      {{"member-lists-differ"}, [](Report& r) { m(r, 3).members.emplace().add_members()->set_id(3); }},
+      {{"few-descriptors"}, [](Report& r) { m(r, 3).page.open_descriptors = m(r, 3).page.most_descriptors = 64; }},
+      {{"learner-ready"},
+       [](Report& r) { m(r, 3).member.set_islearner(true), m(r, 3).status->set_islearner(true), r.given = {m(r, 3)}; },
+       {"ctl http://10.0.0.1:2379 member promote 3"}},
+      {{"versions-differ"}, [](Report& r) { m(r, 3).status->set_version("3.6.17"); }},
+      {{"downgrade-enabled"},
+       [](Report& r) { m(r, 3).status->mutable_downgradeinfo()->set_enabled(true); },
+       {"ctl given downgrade cancel"}},
+  };
+}
+
+std::vector<Trouble> troubles_of_time() {
+  return {
+      {{"clock-differs"}, [](Report& r) { m(r, 1).page.peers[3].clock_ahead_seconds = 600; }},
+      {{"clock-differs"}, [](Report& r) { std::ranges::for_each(r.members, make_etcd), m(r, 3).clock = {-600, 1}; }},
+      {{}, [](Report& r) { std::ranges::for_each(r.members, make_etcd), m(r, 3).clock = {8, 6}; }},
+      {{}, [](Report& r) { certify(r, {.end_seconds = kNow + 30 * kDay + 1}); }},
+      {{"certificate-expires"}, [](Report& r) { certify(r, {.end_seconds = kNow + 29 * kDay}); }},
+      {{}, [](Report& r) { certify(r, {.end_seconds = kNow + kDay, .renews_itself = true}); }},
+      {{"certificate-expired"}, [](Report& r) { certify(r, {.end_seconds = kNow, .flaws = {"expired"}}); }},
+      {{"certificate-expired"}, [](Report& r) { certify(r, {.flaws = {"not_yet_valid"}}); }},
+      {{"certificate-unusable"}, [](Report& r) { certify(r, {.unusable = true}); }},
+      {{"certificate-unsuitable"}, [](Report& r) { certify(r, {.flaws = {"no_client_auth"}}); }},
+      // A wrong clock, here or at a member, does not make a certificate bad.
+      {{"clock-differs"},
+       [](Report& r) { certify(r, {.flaws = {"not_yet_valid"}}), m(r, 1).page.peers[2].clock_ahead_seconds = -1e6; }},
+      {{},
+       [](Report& r) {
+         certify(r, {.end_seconds = kNow - kDay});
+         for (MemberAnswer& answer : r.members) answer.clock = {-100 * kDay, 1};
+       }},
+  };
+}
+
+std::vector<Trouble> troubles_of_data() {
+  const Texts room{"ctl given make-room --dry-run", "ctl given make-room"};
+  const Texts replacement{"ctl http://10.0.0.3:2379 snapshot save diverged-3.db", "ctl given member replace m3"};
+  const Texts hashes{"ctl http://10.0.0.1:2379 endpoint hashkv"}, disarm{"ctl given alarm disarm"};
+  return {
+      {{"keys-differ"}, [](Report& r) { m(r, 3).page.diverged = true; }, replacement},
+      {{"keys-differ"}, [](Report& r) { m(r, 3).hash->set_hash(6); }, replacement},
+      {{"keys-differ"},
+       [](Report& r) { m(r, 3).page.diverged = true, m(r, 3).member.set_name("m 3"), only_page(m(r, 3), kRefusal); },
+       {"ctl given member replace 'm 3' --dry-run", "ctl given member replace 'm 3'"}},
+      {{"member-stopped", "keys-differ"}, [](Report& r) { m(r, 3).page.diverged = true, stop(r, 2); }},
+      // The revision and the applied index of one answer may be of different moments.
+      {{}, [](Report& r) { m(r, 3).status->mutable_header()->set_revision(76); }},
+      {{"keys-differ"},
+       [](Report& r) {
+         m(r, 3).status->mutable_header()->set_revision(76);
+         for (MemberAnswer& answer : r.members) answer.steady = true;
+       },
+       replacement},
+      {{"keys-undecided"}, [](Report& r) { m(r, 2).hash->set_hash(6), m(r, 3).hash.reset(); }, hashes},
+      {{"alarm-corrupt"}, [](Report& r) { raise(r, "CORRUPT"); }, disarm},
+      {{"alarm-corrupt"}, [](Report& r) { raise(r, "CORRUPT"), m(r, 3).hash.reset(); }, hashes},
+      {{"keys-differ", "alarm-corrupt"},
+       [](Report& r) { raise(r, "CORRUPT"), m(r, 3).hash->set_hash(6); },
+       replacement},
+
+      {{"disk-stalls"}, [](Report& r) { m(r, 3).page.commit_overdue_seconds = 9; }},
+      {{"disk-full", "disk-full", "disk-full", "puts-refused"}, [](Report& r) { refuse_puts(r), fill(r, 9, 9, 1); }},
+      {{"disk-full", "disk-full", "disk-full", "puts-refused"},
+       [](Report& r) { refuse_puts(r), fill(r, 700, 700, 1); },
+       room},
+      {{"alarm-left"}, [](Report& r) { raise(r, "NOSPACE"); }, disarm},
+      {{"alarm-left"}, [](Report& r) { raise(r, "NOSPACE"), fill(r, 1000, 900, 900); }, disarm},
+      {{"quota-history"}, [](Report& r) { raise(r, "NOSPACE"), fill(r, 1000, 1000, 100); }, room},
+      {{"quota-history"}, [](Report& r) { raise(r, "NOSPACE"), fill(r, 1000, 1000, 900); }, room},
+      {{"quota-history"}, [](Report& r) { fill(r, 900, 900, 100); }, room},
+      {{"member-stopped", "quota-history"},
+       [](Report& r) { raise(r, "NOSPACE"), fill(r, 1000, 1000, 100), stop(r, 3); }},
+      {{"quota-keys"}, [](Report& r) { raise(r, "NOSPACE"), fill(r, 1000, 1000, 999); }},
+      {{"quota-keys"}, [](Report& r) { raise(r, "NOSPACE"), fill(r, 1000, 1000, 500), r.keys->has_history = false; }},
+      {{"quota-keys"}, [](Report& r) { fill(r, 900, 900, 850); }},
+      {{"quota-unexplained"}, [](Report& r) { fill(r, 900, 900, 0), r.keys->error = "denied"; }, {room[0]}},
+      {{"quota-free-pages"},
+       [](Report& r) { raise(r, "NOSPACE"), fill(r, 1000, 600, 100), make_etcd(m(r, 2)); },
+       {"ctl http://10.0.0.2:2379 defrag", disarm[0]}},
+      {{"quota-differs"}, [](Report& r) { raise(r, "NOSPACE"), fill(r, 9, 9, 1), m(r, 2).status->set_dbsizequota(9); }},
+      {{"fragmented"},
+       [](Report& r) { m(r, 2).status->set_dbsize(600 * kMegabyte); },
+       {"ctl http://10.0.0.2:2379 defrag"}},
+  };
+}
+
+std::vector<Trouble> all_troubles() {
+  std::vector<Trouble> all;
+  for (const auto& some : {troubles_of_access(), troubles_of_members(), troubles_of_time(), troubles_of_data()})
+    all.insert(all.end(), some.begin(), some.end());
+  return all;
+}
+
+Report with(const std::function<void(Report&)>& cause) {
+  Report report = sound_cluster();
+  cause(report);
+  report.findings = findings_of(report);
+  return report;
+}
+
+/// Whether the text begins like the pattern, in which "…" stands for anything.
+bool begins_like(std::string_view text, std::string_view pattern) {
+  constexpr std::string_view kGap = "…";
+  for (bool first = true;; first = false) {
+    const std::string_view part = pattern.substr(0, pattern.find(kGap));
+    const std::size_t at = text.find(part);
+    if (at == std::string_view::npos || (first && at != 0)) return false;
+    if (part.size() == pattern.size()) return true;
+    text.remove_prefix(at + part.size());
+    pattern.remove_prefix(part.size() + kGap.size());
+  }
+}
+
+/// The rows "| first words | `id` | …" of the manual.
+std::map<std::string, std::string> first_words_in_manual() {
+  std::ifstream page("docs/operations/troubleshooting.md");
+  REQUIRE_MESSAGE(page.is_open(), "the test runs in the root of the repository");
+  std::map<std::string, std::string> words;
+  for (std::string line; std::getline(page, line);) {
+    const std::size_t id = line.find(" | `"), end = line.find("` |");
+    if (line.starts_with("| ") && id == line.find(" | ") && id < end && end != std::string::npos)
+      words[line.substr(id + 4, end - id - 4)] = line.substr(2, id - 2);
+  }
+  return words;
+}
+
+bool destroys(const std::string& command) {
+  return !command.contains("--dry-run") && (command.contains(" member re") || command.contains(" make-room"));
+}
+
+}  // namespace
+
+TEST_CASE("findings: three members that are well") {
+  const Report report = with([](Report&) {});
+  CHECK(findings_text(report) == "\nThe cluster is well.\n");
+  CHECK(notes_of(report).empty());
+}
+
+TEST_CASE("findings: each trouble brings about its findings and commands, and no others") {
+  for (const Trouble& trouble : all_troubles()) {
+    const Report report = with(trouble.cause);
+    Texts ids, commands;
+    for (const Finding& finding : report.findings) {
+      ids.emplace_back(finding.id.text());
+      commands.insert(commands.end(), finding.commands.begin(), finding.commands.end());
+    }
+    INFO("expected first: ", trouble.ids.empty() ? "none" : trouble.ids[0], findings_text(report));
+    CHECK(ids == trouble.ids);
+    CHECK(commands == trouble.commands);
+  }
+}
+
+TEST_CASE("findings: the manual has each finding by its first words, and no other") {
+  const auto manual = first_words_in_manual();
+  std::set<std::string_view> seen;
+  for (const Trouble& trouble : all_troubles()) {
+    for (const Finding& finding : with(trouble.cause).findings) {
+      seen.insert(finding.id.text());
+      const auto row = manual.find(std::string(finding.id.text()));
+      CHECK_MESSAGE((row != manual.end() && begins_like(finding.what, row->second)), finding.what);
+    }
+  }
+  for (const std::string_view id : kFindingIds) CHECK_MESSAGE(seen.contains(id), "no trouble shows ", std::string(id));
+  CHECK(manual.size() == kFindingIds.size());
+}
+
+TEST_CASE("findings: whatever keeps whomever from the members, nothing destructive is advised, and nothing is well") {
+  std::mt19937 random(1);
+  const auto any_obstacle = [&] { return static_cast<Obstacle>(1 + random() % static_cast<unsigned>(kOther)); };
+  for (int round = 0; round < 2000; ++round) {
+    const Report report = with([&](Report& r) {
+      for (const std::uint64_t id : {1, 2, 3}) {
+        if (random() % 3 == 0) cut(r, id, any_obstacle());
+        if (random() % 3 == 0) make_etcd(m(r, id));
+        if (random() % 3 == 0) lose_leader(m(r, id));
+        if (random() % 3 == 0) bar(r, id, any_obstacle());
+      }
+      bar(r, 2 + random() % 2, any_obstacle());
+      if (m(r, 1).status) return;
+      r.given = {m(r, 1)};
+      r.members.clear();
+    });
+    INFO("round ", round, findings_text(report));
+    REQUIRE(!report.findings.empty());
+    for (const Finding& finding : report.findings) REQUIRE(std::ranges::none_of(finding.commands, destroys));
+  }
+}
+
+TEST_CASE("findings: the member at fault is named, with the evidence") {
+  const auto first = [](const std::function<void(Report&)>& cause) { return with(cause).findings.at(0); };
+  CHECK(first([](Report& r) { cut(r, 3, kCertificateUntrusted); })
+            .what.starts_with("m3 has a broken connection with m1 and m2: m1 reports of m3 at http://10.0.0.3:2380 "
+                              "that its certificate is "
+                              "signed by an unknown authority."));
+  CHECK(first([](Report& r) {
+          for (auto& [id, peer] : m(r, 2).page.peers) peer.obstacle = kNameNotFound;
+        }).subjects[0] == "m2");
+  CHECK(first([](Report& r) {
+          m(r, 1).clock = {600, 1};
+          for (auto& [id, peer] : m(r, 1).page.peers) peer.clock_ahead_seconds = -600;
+        }).what.starts_with("The clock of m1 is 10m0s ahead of the others"));
+  CHECK(first([](Report& r) { fill(r, 900, 900, 100); })
+            .what.contains(
+                "Present keys take 100 MB, and the history up to 800 MB. The largest prefix is \"/logs/\" (100 MB)."));
+}
+
+TEST_CASE("findings: only a member without any sign of life, or with wrong keys, may be replaced") {
+  const auto obstacle = [](const std::function<void(Report&)>& cause) {
+    Report report = with(cause);
+    return report.obstacle_to_replacement(m(report, 3)).value_or("none");
+  };
+  CHECK(obstacle([](Report& r) { stop(r, 3); }) == "none");
+  CHECK(obstacle([](Report& r) { m(r, 3).page.diverged = true; }) == "none");
+  CHECK(obstacle([](Report&) {}).starts_with("m3 answers at"));
+  CHECK(obstacle([](Report& r) { bar(r, 3, kRefused); }).starts_with("m3 runs, because m1 hears it"));
+  CHECK(obstacle([](Report& r) { stop(r, 3), cut(r, 3, kCertificateExpired); }).starts_with("m3 runs"));
+  CHECK(obstacle([](Report& r) { stop(r, 3), bar(r, 3, kCertificateExpired); }).starts_with("m3 runs"));
+  CHECK(obstacle([](Report& r) { stop(r, 3), stop(r, 2); }).starts_with("only 1 other"));
+}
+
+TEST_CASE("findings: what was not checked is said, with the reason") {
+  const Texts notes = notes_of(with([](Report& r) {
+    m(r, 1).page = {};
+    m(r, 1).page_error = "HTTP status 404";
+    make_etcd(m(r, 2));
+    m(r, 3).hash.reset();
+    m(r, 3).hash_error = "it is denied";
+  }));
+  REQUIRE(notes.size() == 3);
+  CHECK(notes[0].ends_with("of m1 are not checked, because its page /metrics cannot be read: HTTP status 404."));
+  CHECK(notes[1].contains("of m2 are not checked, because etcd does not report them"));
+  CHECK(notes[2].contains("not compared, because it is denied"));
+}
+
+}  // namespace etcdpp::ctl

@@ -1,0 +1,74 @@
+#include <algorithm>
+#include <cstdlib>
+
+#include <fmt/format.h>
+
+#include "clocks.h"
+#include "findings.h"
+#include "rules.h"
+#include "text/go_text.h"
+
+namespace etcdpp::ctl {
+namespace {
+
+void note_pages(const ClusterReport& report, std::vector<std::string>& notes) {
+  std::vector<std::string> of_etcd, older;
+  for (const MemberAnswer& answer : report.members) {
+    if (!answer.status) continue;
+    if (answer.page.id == 0) {
+      notes.push_back(fmt::format(
+          "The certificates, the clock and the connections of {} are not checked, because its page /metrics cannot be "
+          "read: {}.",
+          answer.title(), answer.page_error));
+    } else if (!answer.page.explains_itself) {
+      (answer.page.program == "etcd" ? of_etcd : older).push_back(answer.title());
+    }
+  }
+  if (!of_etcd.empty())
+    notes.push_back("The disks and the certificate files of " + listed(of_etcd) +
+                    " are not checked, because etcd does not report them.");
+  if (!older.empty())
+    notes.push_back("Whether the certificates of " + listed(older) +
+                    " are suitable is not checked, because that release does not report it.");
+}
+
+void note_hashes(const ClusterReport& report, std::vector<std::string>& notes) {
+  if (report.voters() < 2 || report.answering_voters() < report.voters() || report.hashes_compared()) return;
+  const auto failed =
+      std::ranges::find_if(report.members, [](const MemberAnswer& one) { return !one.hash_error.empty(); });
+  notes.push_back("The hashes of the keys were not compared, because " +
+                  (failed == report.members.end() ? "a compaction is under way" : failed->hash_error) +
+                  ". The command `endpoint hashkv` shows them.");
+}
+
+}  // namespace
+
+std::vector<std::string> notes_of(const ClusterReport& report) {
+  std::vector<std::string> notes;
+  if (!report.lists_members()) {
+    if (std::ranges::any_of(report.given, [](const EndpointAnswer& answer) { return answer.page.id != 0; }))
+      notes.emplace_back(
+          "Keys, alarms and versions are not checked, because no endpoint has told the members. What is said about "
+          "them comes from the pages /metrics of the given endpoints.");
+    return notes;
+  }
+  note_pages(report, notes);
+  note_hashes(report, notes);
+  for (const EndpointAnswer& answer : report.given)
+    if (answer.obstacle == Obstacle::kGrpcProxy)
+      notes.push_back("The endpoint " + answer.endpoint + " is a gRPC proxy. Where it forwards to is not checked.");
+  // No member is at fault if all agree, so this is no finding.
+  const MemberAnswer& first = report.members.front();
+  constexpr double kNoteworthySeconds = 30, kLongestShownSeconds = 1e9;
+  if (first.clock && agreed_time(report).odd.empty() &&
+      std::abs(first.clock->ahead_seconds) > kNoteworthySeconds + first.clock->error_seconds) {
+    const auto seconds =
+        static_cast<std::int64_t>(std::min(std::abs(first.clock->ahead_seconds), kLongestShownSeconds));
+    notes.push_back(
+        fmt::format("The clocks of this machine and of the cluster differ by {}. Which is right is not known.",
+                    go_duration(std::chrono::seconds(seconds))));
+  }
+  return notes;
+}
+
+}  // namespace etcdpp::ctl

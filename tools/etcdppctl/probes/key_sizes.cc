@@ -1,0 +1,119 @@
+#include "key_sizes.h"
+
+#include <algorithm>
+#include <functional>
+#include <string_view>
+
+#include <etcdpp/client/client.h>
+
+namespace etcdpp::ctl {
+namespace {
+
+constexpr std::size_t kPrefixesNamed = 3;
+constexpr std::size_t kPrefixesKept = 4096;
+constexpr std::size_t kLongestPrefix = 100;
+/// What a row has at least besides its key and its value.
+constexpr std::int64_t kRowBytes = 24;
+/// For members that cannot stream a range. Their answer must fit into memory, however large the values are.
+constexpr std::int64_t kKeysOfPage = 128;
+
+using BytesByPrefix = std::map<std::string, std::int64_t>;
+
+/// The `count` largest of the prefixes that begin with `start`.
+std::vector<PrefixSize> largest_of(const BytesByPrefix& all, std::size_t count, const std::string& start = {}) {
+  std::vector<PrefixSize> found;
+  for (auto at = all.lower_bound(start); at != all.end() && at->first.starts_with(start); ++at)
+    found.push_back({at->first, at->second});
+  std::ranges::stable_sort(found, std::greater{}, &PrefixSize::bytes);
+  found.resize(std::min(found.size(), count));
+  return found;
+}
+
+void add_to_prefix(BytesByPrefix& all, std::string_view prefix, std::int64_t bytes) {
+  all[std::string(prefix)] += bytes;
+  if (all.size() <= kPrefixesKept) return;
+  const std::vector<PrefixSize> kept = largest_of(all, kPrefixesKept / 2);
+  all.clear();
+  for (const PrefixSize& one : kept) all[one.prefix] = one.bytes;
+}
+
+std::chrono::milliseconds time_until(std::chrono::steady_clock::time_point end) {
+  return std::chrono::ceil<std::chrono::milliseconds>(end - std::chrono::steady_clock::now());
+}
+
+base::Result<> read_all_keys(client::Client& client, std::chrono::milliseconds limit,
+                             const std::function<void(const etcdserverpb::RangeResponse&)>& take) {
+  const auto end = std::chrono::steady_clock::now() + std::min<std::chrono::milliseconds>(limit, std::chrono::hours(1));
+  etcdserverpb::RangeRequest request;
+  request.set_key(std::string(1, '\0'));
+  request.set_range_end(std::string(1, '\0'));
+  request.set_serializable(true);
+  auto streamed = client.range_stream(request, take, {.timeout = time_until(end)});
+  if (streamed || streamed.error().code != client::StatusCode::kUnimplemented) return streamed;
+  request.set_limit(kKeysOfPage);
+  for (;;) {
+    ETCDPP_ASSIGN(const etcdserverpb::RangeResponse page, client.range(request, {.timeout = time_until(end)}));
+    take(page);
+    if (!page.more() || page.kvs().empty()) return {};
+    request.set_key(page.kvs().rbegin()->key() + '\0');
+  }
+}
+
+}  // namespace
+
+// An empty store has the revision 1.
+KeyScale::KeyScale(std::int64_t compact_revision) : compacted_(std::max<std::int64_t>(compact_revision, 1)) {}
+
+void KeyScale::add(const mvccpb::KeyValue& key) {
+  const std::int64_t bytes = static_cast<std::int64_t>(key.key().size() + key.value().size()) + kRowBytes;
+  sum_.bytes += bytes;
+  sum_.largest_bytes = std::max(sum_.largest_bytes, bytes);
+  if (key.mod_revision() > compacted_) {
+    overwritten_ = overwritten_ || key.version() > 1;
+    if (!overwritten_) creations_.push_back(key.mod_revision());
+  }
+  const std::string_view name = std::string_view(key.key()).substr(0, kLongestPrefix);
+  const std::size_t first = name.find('/', 1);
+  if (first == std::string_view::npos)
+    return add_to_prefix(outer_, name.substr(0, name.find_first_of("0123456789", 1)), bytes);
+  add_to_prefix(outer_, name.substr(0, first + 1), bytes);
+  if (const std::size_t second = name.find('/', first + 1); second != std::string_view::npos)
+    add_to_prefix(inner_, name.substr(0, second + 1), bytes);
+}
+
+KeySizes KeyScale::sizes(std::int64_t revision) {
+  KeySizes result = sum_;
+  std::ranges::sort(creations_);
+  creations_.erase(std::ranges::unique(creations_).begin(), creations_.end());
+  result.has_history = overwritten_ || std::ssize(creations_) < revision - compacted_;
+  // "/registry/" says less than "/registry/events/", unless the keys are spread over many such parts.
+  BytesByPrefix telling;
+  for (const PrefixSize& outer : largest_of(outer_, kPrefixesNamed)) {
+    std::vector<PrefixSize> parts = largest_of(inner_, outer.prefix.ends_with('/') ? kPrefixesNamed : 0, outer.prefix);
+    std::int64_t together = 0;
+    for (const PrefixSize& part : parts) together += part.bytes;
+    if (together <= outer.bytes / 2) parts = {outer};
+    for (const PrefixSize& part : parts) telling[part.prefix] = part.bytes;
+  }
+  result.prefixes = largest_of(telling, kPrefixesNamed);
+  return result;
+}
+
+KeySizes measure_keys(client::Client& client, std::int64_t compact_revision, std::chrono::milliseconds limit) {
+  KeyScale scale(compact_revision);
+  std::int64_t revision = 0;
+  const auto started = std::chrono::steady_clock::now();
+  const auto read = read_all_keys(client, limit, [&](const etcdserverpb::RangeResponse& part) {
+    revision = std::max(revision, part.header().revision());
+    for (const mvccpb::KeyValue& key : part.kvs()) scale.add(key);
+  });
+  KeySizes sizes = scale.sizes(revision);
+  if (read) return sizes;
+  const bool late =
+      read.error().code == client::StatusCode::kDeadlineExceeded || std::chrono::steady_clock::now() - started >= limit;
+  sizes.error = late ? "that takes longer than --command-timeout" : client::description(read.error());
+  sizes.has_history = true;
+  return sizes;
+}
+
+}  // namespace etcdpp::ctl

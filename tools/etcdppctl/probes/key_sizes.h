@@ -1,0 +1,53 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include <etcdserverpb/rpc.pb.h>
+
+namespace etcdpp::client {
+class Client;
+}
+
+namespace etcdpp::ctl {
+
+struct PrefixSize {
+  std::string prefix;
+  std::int64_t bytes = 0;
+};
+
+/// What the present keys take. A compaction frees the rest of what a database has in use.
+struct KeySizes {
+  /// Why not all keys were read. The numbers are lower limits then.
+  std::string error{};
+  std::int64_t bytes = 0;
+  std::int64_t largest_bytes = 0;  ///< of one key with its value
+  /// False if each revision since the last compaction has only created keys that are still there.
+  bool has_history = true;
+  std::vector<PrefixSize> prefixes{};  ///< the three largest, in that order
+};
+
+/// Adds up keys by the first two parts of their names. It keeps at most some thousand prefixes, and forgets small ones.
+class KeyScale {
+ public:
+  explicit KeyScale(std::int64_t compact_revision);
+
+  void add(const mvccpb::KeyValue& key);
+  /// `revision` is that at which the keys were read.
+  KeySizes sizes(std::int64_t revision);
+
+ private:
+  const std::int64_t compacted_;
+  KeySizes sum_;
+  bool overwritten_ = false;
+  std::vector<std::int64_t> creations_;  // the revisions after `compacted_`
+  std::map<std::string, std::int64_t> outer_, inner_;
+};
+
+/// Reads all keys with their values from one member, for at most `limit`.
+KeySizes measure_keys(client::Client& client, std::int64_t compact_revision, std::chrono::milliseconds limit);
+
+}  // namespace etcdpp::ctl
