@@ -40,7 +40,7 @@ target_link_libraries(etcdpp_ctl PRIVATE etcdpp::objects)
 target_sources(etcdpp_ctl PRIVATE
   findings/absence.cc findings/access.cc findings/certificates.cc findings/clocks.cc findings/disks.cc
   findings/endpoints.cc findings/findings.cc findings/keys.cc findings/leadership.cc findings/links.cc
-  findings/members.cc findings/quota.cc findings/space.cc findings/unchecked.cc
+  findings/members.cc findings/quota.cc findings/repairs.cc findings/space.cc findings/unchecked.cc
   probes/endpoint_answer.cc probes/key_sizes.cc probes/obstacle.cc)
 target_include_directories(etcdpp_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(etcdpp_ctl

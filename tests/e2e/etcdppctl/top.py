@@ -98,8 +98,7 @@ def main():
         check("a simple terminal gets one reading", plain.read_until(b"REQUESTS/S") and plain.process.wait(timeout=30) == 0 and b"\x1b" not in plain.seen, plain.seen)
 
         members.all["m3"].end(kill=True)
-        code, out, _ = members.run(CTL, "top", "--interval", "300ms")
-        check("a silent member is named", code == 0 and "m3 does not answer" in out, out)
+        wait_until("a silent member is named", lambda: (ran := members.run(CTL, "top", "--interval", "300ms"))[0] == 0 and "m3 does not answer" in ran[1])
 
     live = Terminal(CTL, "--endpoints", "127.0.0.1:1", "top", "--interval", "200ms")
     check("nobody answers", live.read_until(b"No member answers"), live.seen)

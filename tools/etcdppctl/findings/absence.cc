@@ -38,7 +38,7 @@ Finding lifeless(const ClusterReport& report, const MemberAnswer& answer) {
     signs.push_back(fmt::format("{} reports of its peer URL that {}", other.title(), words_of(reported)));
   }
   if (std::ranges::any_of(report.members, [](const MemberAnswer& other) { return other.page.id != 0; }))
-    signs.emplace_back("no member that could be asked hears it");
+    signs.emplace_back("no member that could be asked has signs of life from it");
   const auto finding = [&](FindingId id, std::string_view verdict, std::string_view advice) -> Finding {
     return {id,
             {answer.subject()},
@@ -51,7 +51,7 @@ Finding lifeless(const ClusterReport& report, const MemberAnswer& answer) {
   if (obstacle == Obstacle::kSilent)
     return finding("member-hangs", "may hang",
                    "Look at its process, its disk and its log: it may be paused, or wait for a majority since its "
-                   "start. If it hangs, restart it.");
+                   "start. If it hangs, restart it. If it is well, check the way to it.");
   return finding("member-unreachable", "cannot be reached",
                  "Check its machine, its process and the network. It catches up by itself when it is back.");
 }
@@ -89,7 +89,7 @@ Finding not_serving(const MemberAnswer& answer, const std::string& why) {
 
 /// Only its page has answered, or it has refused for a reason that is not about access.
 void look_at_mute_member(const MemberAnswer& answer, Findings& found) {
-  if (answer.diverged() || is_about_access(answer.obstacle)) return;
+  if (answer.diverged() || answer.page.refilling || is_about_access(answer.obstacle)) return;
   if (answer.page.starting) {
     found.push_back(not_serving(answer, answer.page.has_leader ? "it is catching up after its start"
                                                                : "it waits for a majority since its start"));

@@ -56,7 +56,9 @@ void look_at_certificates(const ClusterReport& report, Findings& found) {
   const AgreedTime time = agreed_time(report);
   for (const MemberAnswer& answer : report.members) {
     std::set<std::string> told;  // one file may have several uses
-    for (const CertificateFile& file : answer.page.certificates) {
+    for (CertificateFile file : answer.page.certificates) {
+      // The member does not answer at the URL that it advertises, so that URL may be what is wrong.
+      if (file.use == "server" && answer.obstacle != Obstacle::kNone) std::erase(file.flaws, "wrong_name");
       for (const auto& [id, words] : faults_of(file, time.now_seconds, time.odd.contains(answer.member.id()))) {
         if (!told.insert(file.file + words).second) continue;
         found.push_back({id,

@@ -29,7 +29,7 @@ Findings apply_rules(const ClusterReport& report) {
   Findings found;
   for (const auto rule :
        {look_at_access, look_at_endpoints, look_at_absence, look_at_leadership, look_at_links, look_at_clocks,
-        look_at_certificates, look_at_keys, look_at_disks, look_at_quota, look_at_members})
+        look_at_certificates, look_at_keys, look_at_repairs, look_at_disks, look_at_quota, look_at_members})
     rule(report, found);
   std::ranges::stable_sort(found, {}, &Finding::id);
   return found;

@@ -185,6 +185,8 @@ std::vector<Trouble> troubles_of_members() {
       {{"member-out-of-reach"}, [](Report& r) { bar(r, 3, kRefused); }},
       {{"member-out-of-reach"}, [](Report& r) { bar(r, 3, kRefused), make_etcd(m(r, 1)), make_etcd(m(r, 2)); }},
       {{"member-out-of-reach", "member-out-of-reach"}, [](Report& r) { bar(r, 2, kUnreachable), bar(r, 3, kSilent); }},
+      {{"member-hangs"},
+       [](Report& r) { make_etcd(m(r, 1)), stop(r, 3, kSilent), m(r, 1).page.peers[3].active = true; }},
       {{"member-hidden"}, [](Report& r) { bar(r, 3, kOtherMember); }},
       {{"member-never-started"}, [](Report& r) { bar(r, 3, kNotStarted), cut(r, 3, kRefused); }},
       {{"no-majority", "member-stopped", "member-stopped"},
@@ -279,6 +281,8 @@ std::vector<Trouble> troubles_of_data() {
        [](Report& r) { raise(r, "CORRUPT"), m(r, 3).hash->set_hash(6); },
        replacement},
 
+      {{"member-damaged"}, [](Report& r) { m(r, 3).page.scrub_found_damage = true; }},
+      {{"repair-running"}, [](Report& r) { m(r, 3).page.refilling = true, only_page(m(r, 3), kNoGrpc); }},
       {{"disk-stalls"}, [](Report& r) { m(r, 3).page.commit_overdue_seconds = 9; }},
       {{"disk-full", "disk-full", "disk-full", "puts-refused"}, [](Report& r) { refuse_puts(r), fill(r, 9, 9, 1); }},
       {{"disk-full", "disk-full", "disk-full", "puts-refused"},
@@ -294,6 +298,7 @@ std::vector<Trouble> troubles_of_data() {
       {{"quota-keys"}, [](Report& r) { raise(r, "NOSPACE"), fill(r, 1000, 1000, 999); }},
       {{"quota-keys"}, [](Report& r) { raise(r, "NOSPACE"), fill(r, 1000, 1000, 500), r.keys->has_history = false; }},
       {{"quota-keys"}, [](Report& r) { fill(r, 900, 900, 850); }},
+      {{"quota-keys"}, [](Report& r) { raise(r, "NOSPACE"), fill(r, 1000, 1000, 700), r.keys->history_bytes = 3; }},
       {{"quota-unexplained"}, [](Report& r) { fill(r, 900, 900, 0), r.keys->error = "denied"; }, {room[0]}},
       {{"quota-free-pages"},
        [](Report& r) { raise(r, "NOSPACE"), fill(r, 1000, 600, 100), make_etcd(m(r, 2)); },
@@ -444,13 +449,15 @@ TEST_CASE("findings: what was not checked is said, with the reason") {
     m(r, 1).page = {};
     m(r, 1).page_error = "HTTP status 404";
     make_etcd(m(r, 2));
+    m(r, 3).page.last_repair_seconds = kNow - kDay;
     m(r, 3).hash.reset();
     m(r, 3).hash_error = "it is denied";
   }));
-  REQUIRE(notes.size() == 3);
+  REQUIRE(notes.size() == 4);
   CHECK(notes[0].ends_with("of m1 are not checked, because its page /metrics cannot be read: HTTP status 404."));
   CHECK(notes[1].contains("of m2 are not checked, because etcd does not report them"));
   CHECK(notes[2].contains("not compared, because it is denied"));
+  CHECK(notes[3].starts_with("m3 has repaired itself 24 hours ago."));
 }
 
 }  // namespace etcdpp::ctl

@@ -40,7 +40,7 @@ Finding alone(const MemberAnswer& answer) {
 
 void look_at_follower(const ClusterReport& report, const MemberAnswer& answer, Findings& found) {
   const bool follows = answer.status ? answer.status->leader() == report.leader() : answer.has_leader();
-  if (!answer.speaks() || follows || answer.page.starting) return;
+  if (!answer.speaks() || follows || answer.page.starting || answer.page.refilling) return;
   const MemberAnswer* const leader = report.find(report.leader());
   found.push_back({"member-cut-off",
                    {answer.subject()},

@@ -28,6 +28,8 @@ void look_at_clocks(const ClusterReport& report, Findings& found);
 void look_at_certificates(const ClusterReport& report, Findings& found);
 /// Members whose keys differ, and the alarm CORRUPT.
 void look_at_keys(const ClusterReport& report, Findings& found);
+/// Damaged files, and refills.
+void look_at_repairs(const ClusterReport& report, Findings& found);
 void look_at_disks(const ClusterReport& report, Findings& found);
 void look_at_quota(const ClusterReport& report, Findings& found);
 /// What else the status of a member shows: its progress, its list of members, its version.

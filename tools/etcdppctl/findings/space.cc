@@ -51,7 +51,7 @@ std::string contents_text(const ClusterReport& report, const MemberAnswer& answe
   const std::int64_t history = history_bytes(report, answer);
   std::string text =
       fmt::format(" Present keys take {}, and the history {}.", size_text(answer.status->dbsizeinuse() - history),
-                  history > 0 ? "up to " + size_text(history) : "nothing");
+                  history > 0 ? (keys.history_bytes ? "" : "up to ") + size_text(history) : "nothing");
   if (!keys.error.empty())
     text = fmt::format(" The keys could not all be measured ({}){}.", keys.error,
                        keys.bytes > 0 ? ", but take at least " + size_text(keys.bytes) : "");
@@ -77,7 +77,12 @@ std::int64_t counted_bytes(const MemberAnswer& answer) {
 
 std::int64_t history_bytes(const ClusterReport& report, const MemberAnswer& answer) {
   if (!report.keys || !report.keys->has_history) return 0;
-  return std::max(answer.status->dbsizeinuse(), report.keys->bytes) - report.keys->bytes;
+  const KeySizes& keys = *report.keys;
+  const std::int64_t in_use = std::max(answer.status->dbsizeinuse(), keys.bytes);
+  if (!keys.history_bytes || keys.bytes == 0) return in_use - keys.bytes;
+  // Old and present rows share the slack of the pages.
+  const double share = static_cast<double>(*keys.history_bytes) / static_cast<double>(*keys.history_bytes + keys.bytes);
+  return static_cast<std::int64_t>(share * static_cast<double>(in_use));
 }
 
 bool takes_writes(const ClusterReport& report, std::int64_t bytes, std::int64_t quota) {

@@ -6,6 +6,7 @@
 #include "clocks.h"
 #include "findings.h"
 #include "rules.h"
+#include "text/counted.h"
 #include "text/go_text.h"
 
 namespace etcdpp::ctl {
@@ -41,6 +42,20 @@ void note_hashes(const ClusterReport& report, std::vector<std::string>& notes) {
                   ". The command `endpoint hashkv` shows them.");
 }
 
+/// A member that is well again needs nothing, but its disk may fail again.
+void note_repairs(const ClusterReport& report, std::vector<std::string>& notes) {
+  constexpr std::int64_t kHourSeconds = 3600, kRememberedHours = 30 * 24;
+  for (const MemberAnswer& answer : report.members) {
+    const PageFacts& page = answer.page;
+    const std::int64_t hours =
+        (page.time_seconds.value_or(report.now_seconds) - page.last_repair_seconds) / kHourSeconds;
+    if (page.last_repair_seconds == 0 || page.refilling || hours > kRememberedHours) continue;
+    notes.push_back(
+        fmt::format("{} has repaired itself {}. Why its files were damaged is not known, so check its disk.",
+                    answer.title(), hours < 1 ? "within the last hour" : counted(hours, "hour") + " ago"));
+  }
+}
+
 }  // namespace
 
 std::vector<std::string> notes_of(const ClusterReport& report) {
@@ -54,6 +69,7 @@ std::vector<std::string> notes_of(const ClusterReport& report) {
   }
   note_pages(report, notes);
   note_hashes(report, notes);
+  note_repairs(report, notes);
   for (const EndpointAnswer& answer : report.given)
     if (answer.obstacle == Obstacle::kGrpcProxy)
       notes.push_back("The endpoint " + answer.endpoint + " is a gRPC proxy. Where it forwards to is not checked.");

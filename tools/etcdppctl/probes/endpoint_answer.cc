@@ -45,6 +45,9 @@ Verdict verdict_of_call(const base::Error& error, bool of_login, bool tls, const
                         const PageFacts& facts) {
   using enum client::StatusCode;
   if (stops_grpc_too(page.obstacle)) return verdict_of_page(page);
+  if (tls && page.obstacle == Obstacle::kClosed)
+    return {Obstacle::kClosed,
+            "it closes connections within TLS, as a proxy without a backend does, or a port that does not use TLS"};
   if (error.code == client::Errc::kHandshake) return {tls ? Obstacle::kTls : Obstacle::kTlsNeeded, error.context};
   if (const Obstacle kind = obstacle_of_refusal(error); kind != Obstacle::kRefusal) return {kind, error.context};
   // Errors of members begin with their program's name. gRPC makes up the others if something else answers.
@@ -131,6 +134,9 @@ EndpointAnswer ask_endpoint(client::Client& client, std::chrono::milliseconds li
     const auto where = client::parse_endpoint(endpoint);
     std::tie(answer.obstacle, answer.error) = verdict_of_call(
         status.error(), !token, where && client::uses_tls(*where, options.tls), page.get(), answer.page);
+    if (answer.obstacle == Obstacle::kClosed && where && client::uses_tls(*where, options.tls) &&
+        fetch_metrics(client::url_of(*where, false), {}, limit).obstacle == Obstacle::kNone)
+      std::tie(answer.obstacle, answer.error) = Verdict(Obstacle::kTlsNotOffered, words_of(Obstacle::kTlsNotOffered));
     // The diagnosis of the client begins with the address.
     if (where && answer.error.starts_with(where->address + ": ")) answer.error.erase(0, where->address.size() + 2);
     return answer;

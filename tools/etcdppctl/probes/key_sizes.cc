@@ -6,6 +6,8 @@
 
 #include <etcdpp/client/client.h>
 
+#include "past_changes.h"
+
 namespace etcdpp::ctl {
 namespace {
 
@@ -16,6 +18,8 @@ constexpr std::size_t kLongestPrefix = 100;
 constexpr std::int64_t kRowBytes = 24;
 /// For members that cannot stream a range. Their answer must fit into memory, however large the values are.
 constexpr std::int64_t kKeysOfPage = 128;
+/// For a watch, a member of etcd may load the whole history into memory.
+constexpr std::int64_t kLargestWatchedBytes = 256 << 20;
 
 using BytesByPrefix = std::map<std::string, std::int64_t>;
 
@@ -59,13 +63,32 @@ base::Result<> read_all_keys(client::Client& client, std::chrono::milliseconds l
   }
 }
 
+std::int64_t bytes_of_row(const mvccpb::KeyValue& key) {
+  return static_cast<std::int64_t>(key.key().size() + key.value().size()) + kRowBytes;
+}
+
+/// Each change makes the state before it a part of the history. The result is empty if that is more than `most_bytes`.
+std::optional<std::int64_t> measure_history(client::Client& client, std::int64_t compacted, std::int64_t revision,
+                                            std::int64_t most_bytes, const std::function<bool()>& is_late) {
+  const std::string all(1, '\0');
+  std::int64_t bytes = 0;
+  bool whole = true;
+  const auto read = read_changes_between(
+      client, all, all, std::max<std::int64_t>(compacted, 1), revision, [&](const PastChange& change) {
+        bytes += (change.before ? bytes_of_row(*change.before) : 0) + (change.deleted ? bytes_of_row(change.kv) : 0);
+        whole = bytes <= most_bytes && !is_late();
+        return whole;
+      });
+  return read && whole ? std::optional(bytes) : std::nullopt;
+}
+
 }  // namespace
 
 // An empty store has the revision 1.
 KeyScale::KeyScale(std::int64_t compact_revision) : compacted_(std::max<std::int64_t>(compact_revision, 1)) {}
 
 void KeyScale::add(const mvccpb::KeyValue& key) {
-  const std::int64_t bytes = static_cast<std::int64_t>(key.key().size() + key.value().size()) + kRowBytes;
+  const std::int64_t bytes = bytes_of_row(key);
   sum_.bytes += bytes;
   sum_.largest_bytes = std::max(sum_.largest_bytes, bytes);
   if (key.mod_revision() > compacted_) {
@@ -99,7 +122,8 @@ KeySizes KeyScale::sizes(std::int64_t revision) {
   return result;
 }
 
-KeySizes measure_keys(client::Client& client, std::int64_t compact_revision, std::chrono::milliseconds limit) {
+KeySizes measure_keys(client::Client& client, std::int64_t compact_revision, std::int64_t in_use_bytes,
+                      std::chrono::milliseconds limit) {
   KeyScale scale(compact_revision);
   std::int64_t revision = 0;
   const auto started = std::chrono::steady_clock::now();
@@ -108,9 +132,12 @@ KeySizes measure_keys(client::Client& client, std::int64_t compact_revision, std
     for (const mvccpb::KeyValue& key : part.kvs()) scale.add(key);
   });
   KeySizes sizes = scale.sizes(revision);
+  const auto is_late = [&] { return std::chrono::steady_clock::now() - started >= limit; };
+  // The slack of pages looks like history, but it is never three times the keys.
+  if (read && sizes.has_history && in_use_bytes <= kLargestWatchedBytes)
+    sizes.history_bytes = measure_history(client, compact_revision, revision, 3 * sizes.bytes, is_late);
   if (read) return sizes;
-  const bool late =
-      read.error().code == client::StatusCode::kDeadlineExceeded || std::chrono::steady_clock::now() - started >= limit;
+  const bool late = read.error().code == client::StatusCode::kDeadlineExceeded || is_late();
   sizes.error = late ? "that takes longer than --command-timeout" : client::description(read.error());
   sizes.has_history = true;
   return sizes;

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,9 @@ struct KeySizes {
   std::int64_t largest_bytes = 0;  ///< of one key with its value
   /// False if each revision since the last compaction has only created keys that are still there.
   bool has_history = true;
+  /// What the old values and the deletions take, counted like `bytes`. It is not measured if it is most of the
+  /// database, or if that is large.
+  std::optional<std::int64_t> history_bytes{};
   std::vector<PrefixSize> prefixes{};  ///< the three largest, in that order
 };
 
@@ -47,7 +51,9 @@ class KeyScale {
   std::map<std::string, std::int64_t> outer_, inner_;
 };
 
-/// Reads all keys with their values from one member, for at most `limit`.
-KeySizes measure_keys(client::Client& client, std::int64_t compact_revision, std::chrono::milliseconds limit);
+/// Reads all keys with their values from one member and, if it has little in use, their history. It gives up after
+/// `limit`.
+KeySizes measure_keys(client::Client& client, std::int64_t compact_revision, std::int64_t in_use_bytes,
+                      std::chrono::milliseconds limit);
 
 }  // namespace etcdpp::ctl

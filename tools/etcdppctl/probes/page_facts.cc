@@ -22,6 +22,9 @@ constexpr std::pair<std::string_view, bool PageFacts::*> kSwitches[] = {
     {"etcd_server_is_learner", &PageFacts::learner},
     {"etcd_server_snapshot_apply_in_progress_total", &PageFacts::installs_snapshot},
     {"etcdpp_state_diverged", &PageFacts::diverged},
+    {"etcdpp_scrub_damaged", &PageFacts::scrub_found_damage},
+    {"etcdpp_repair_waiting", &PageFacts::awaits_repair},
+    {"etcdpp_repair_refilling", &PageFacts::refilling},
     {"etcdpp_disk_full", &PageFacts::disk_full},
     {"etcdpp_disk_full_refuses_puts", &PageFacts::refuses_puts},
 };
@@ -30,6 +33,8 @@ constexpr std::pair<std::string_view, std::int64_t PageFacts::*> kNumbers[] = {
     {"etcd_debugging_mvcc_compact_revision", &PageFacts::compact_revision},
     {"etcd_server_quota_backend_bytes", &PageFacts::quota_bytes},
     {"etcdpp_commit_overdue_seconds", &PageFacts::commit_overdue_seconds},
+    {"etcdpp_repair_received_bytes", &PageFacts::refilled_bytes},
+    {"etcdpp_repair_last_timestamp_seconds", &PageFacts::last_repair_seconds},
     {"process_open_fds", &PageFacts::open_descriptors},
     {"process_max_fds", &PageFacts::most_descriptors},
 };

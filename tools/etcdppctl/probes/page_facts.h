@@ -49,6 +49,12 @@ struct PageFacts {
   std::int64_t compact_revision = 0;
   std::optional<std::int64_t> time_seconds{};  ///< by its clock, since 1970
 
+  bool scrub_found_damage = false;
+  bool awaits_repair = false;  ///< it runs on with damaged files
+  bool refilling = false;
+  std::int64_t refilled_bytes = 0;
+  std::int64_t last_repair_seconds = 0;  ///< since 1970; 0 if there was none
+
   std::int64_t quota_bytes = 0;
   bool disk_full = false;
   bool refuses_puts = false;                      ///< because no majority has room

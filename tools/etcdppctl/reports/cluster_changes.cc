@@ -32,8 +32,11 @@ std::optional<std::string> ClusterReport::obstacle_to_replacement(const MemberAn
   if (lost.hidden())
     return fmt::format("{} may be running: at {}, {}; use `member remove` and `member add` if you know that it is lost",
                        lost.title(), lost.endpoint, lost.error);
-  if (runs(lost) && !has_wrong_keys(lost)) {
-    const MemberAnswer* const listener = listener_of(lost);
+  // Here, even a doubtful word of a member counts.
+  const auto hearing =
+      std::ranges::find_if(members, [&](const MemberAnswer& other) { return other.page.hears(lost.member.id()); });
+  const MemberAnswer* const listener = hearing == members.end() ? nullptr : &*hearing;
+  if ((runs(lost) || listener) && !has_wrong_keys(lost)) {
     const std::string sign = lost.speaks() ? "answers at " + lost.endpoint
                              : listener    ? "runs, because " + listener->title() + " hears it"
                                            : "runs, although connections to it fail";

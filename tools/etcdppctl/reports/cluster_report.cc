@@ -132,8 +132,10 @@ std::size_t ClusterReport::answering_voters(std::uint64_t left_out) const {
 
 const MemberAnswer* ClusterReport::listener_of(const MemberAnswer& answer) const {
   const MemberAnswer* listener = nullptr;
+  // For etcd, a frozen member stays active.
+  const auto credible = [&](const MemberAnswer& other) { return other.page.explains_itself || answer.obstacle != Obstacle::kSilent; };
   for (const MemberAnswer& other : members)
-    if (other.page.hears(answer.member.id()) && (!listener || other.page.leads)) listener = &other;
+    if (other.page.hears(answer.member.id()) && credible(other) && (!listener || other.page.leads)) listener = &other;
   return listener;
 }
 

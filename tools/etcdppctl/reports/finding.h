@@ -35,6 +35,8 @@ inline constexpr auto kFindingIds = std::to_array<std::string_view>({
 
     "disk-full",
     "disk-stalls",
+    "member-damaged",
+    "repair-running",
     "few-descriptors",
     "no-majority",
     "member-stopped",

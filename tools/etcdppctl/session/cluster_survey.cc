@@ -238,7 +238,7 @@ void ClusterSurvey::measure(ClusterReport& report, std::chrono::milliseconds lim
   const std::vector<std::string> serving = report.serving_endpoints();
   if (serving.empty()) return;
   const MemberAnswer& answer = *std::ranges::find_if(report.members, [&](const MemberAnswer& one) { return one.status && one.endpoint == serving.back(); });
-  report.keys = measure_keys(*lines_.at(answer.url).client, answer.page.compact_revision, limit);
+  report.keys = measure_keys(*lines_.at(answer.url).client, answer.page.compact_revision, answer.status->dbsizeinuse(), limit);
 }
 
 Outcome<ClusterReport> ClusterSurvey::ask(client::CallOptions how) {

@@ -1,7 +1,9 @@
 #include "sampler.h"
 
+#include <algorithm>
 #include <chrono>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "session.h"
@@ -12,12 +14,22 @@ namespace {
 /// Members that take longer count as silent.
 constexpr std::chrono::milliseconds kSamplePatience{2000};
 
+std::ptrdiff_t count_out_of_reach(const ClusterReport& report) {
+  return std::ranges::count(report.findings, FindingId("member-out-of-reach"), &Finding::id);
+}
+
 }  // namespace
 
 Outcome<TopSample> Sampler::take() {
   TopSample sample;
   auto cluster = survey_.ask({.timeout = kSamplePatience});
+  // A member that has just ended looks the same, because the others have still heard it.
+  if (cluster && count_out_of_reach(*cluster) > out_of_reach_) {
+    std::this_thread::sleep_for(std::chrono::seconds(kFreshSignSeconds));
+    cluster = survey_.ask({.timeout = kSamplePatience});
+  }
   if (!cluster) return std::unexpected(cluster.error());
+  out_of_reach_ = count_out_of_reach(*cluster);
   sample.cluster = std::move(*cluster);
   for (const MemberAnswer& answer : sample.cluster.members) {
     if (answer.load) {

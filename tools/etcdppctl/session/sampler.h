@@ -23,6 +23,7 @@ class Sampler {
   ClusterSurvey survey_;
   const std::size_t prefixes_;
   std::unique_ptr<WriteCount> writes_;
+  std::ptrdiff_t out_of_reach_ = 0;  // members, in the last sample
 };
 
 }  // namespace etcdpp::ctl

@@ -1,0 +1,45 @@
+#include <fmt/format.h>
+
+#include "rules.h"
+
+namespace etcdpp::ctl {
+namespace {
+
+Finding running_repair(const ClusterReport& report, const MemberAnswer& answer) {
+  const MemberAnswer* const leader = report.find(report.leader());
+  std::string progress = "It waits for a leader, which the other members must elect without it";
+  if (answer.page.refilled_bytes > 0) {
+    progress = size_text(answer.page.refilled_bytes) +
+               (leader && leader->status ? " of about " + size_text(leader->status->dbsizeinuse()) : "") +
+               " have arrived from the leader";
+  } else if (report.shows_majority()) {
+    progress = "The leader is to refill it";
+  }
+  return {"repair-running",
+          {answer.subject()},
+          fmt::format("{} is being repaired after damage to its files, and serves no clients meanwhile. {}. Wait, and "
+                      "stop no other member.",
+                      answer.title(), progress)};
+}
+
+Finding damaged_files(const MemberAnswer& answer) {
+  return {"member-damaged",
+          {answer.subject()},
+          fmt::format("The files of {} are damaged{}. Its log says where, and what to do. Unless --self-repair is off, "
+                      "it repairs itself when the other members are a sound majority. Check its disk.",
+                      answer.title(), answer.page.scrub_found_damage ? ", as its scrub has found" : "")};
+}
+
+}  // namespace
+
+void look_at_repairs(const ClusterReport& report, Findings& found) {
+  for (const MemberAnswer& answer : report.members) {
+    if (answer.page.refilling) {
+      found.push_back(running_repair(report, answer));
+    } else if (answer.page.awaits_repair || answer.page.scrub_found_damage) {
+      found.push_back(damaged_files(answer));
+    }
+  }
+}
+
+}  // namespace etcdpp::ctl
