@@ -11,27 +11,36 @@ if(NOT d3_head MATCHES "d3js.org.* v([5-9]|[1-9][0-9])\\.")
   message(FATAL_ERROR "etcdppctl needs d3 5 or newer for the plots of `ui`, but ETCDPP_D3 is ${ETCDPP_D3}. Run scripts/setup, "
     "which installs the package node-d3, or name dist/d3.min.js of npm's package d3: cmake -DETCDPP_D3=/path/to/d3.min.js")
 endif()
+find_file(ETCDPP_JSDIFF diff.js
+  PATHS /usr/share/nodejs/diff/dist /usr/lib/nodejs/diff/dist /usr/local/lib/node_modules/diff/dist
+  NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH
+  DOC "diff.js of jsdiff 4 or newer, which becomes a part of etcdppctl")
+if(NOT EXISTS "${ETCDPP_JSDIFF}" OR IS_DIRECTORY "${ETCDPP_JSDIFF}")
+  message(FATAL_ERROR "etcdppctl needs jsdiff for the differences in `ui`, but ETCDPP_JSDIFF is ${ETCDPP_JSDIFF}. Run scripts/setup, "
+    "which installs the package node-diff, or name dist/diff.js of npm's package diff: cmake -DETCDPP_JSDIFF=/path/to/diff.js")
+endif()
 
 # Each module comes after those that it imports.
 set(modules
   dom.js format.js address.js api.js widgets.js
   plot.js cluster_view.js files_view.js
-  timeline.js difference.js key_panel.js keys_view.js
+  timeline.js lines.js difference.js key_panel.js keys_view.js
   treemap.js space_view.js
   log_map.js frame_panel.js log_view.js
-  keyboard.js main.js)
+  start_verdicts.js keyboard.js main.js)
 list(JOIN modules "," module_names)
 list(TRANSFORM modules PREPEND page/)
 set(page_text "${CMAKE_CURRENT_BINARY_DIR}/page_text.cc")
 add_custom_command(OUTPUT "${page_text}"
-  COMMAND "${CMAKE_COMMAND}" "-DD3=${ETCDPP_D3}" "-DMODULES=${module_names}" "-DOUTPUT=${page_text}" -P "${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake"
-  DEPENDS embed.cmake page/index.html page/style.css ${modules} "${ETCDPP_D3}"
+  COMMAND "${CMAKE_COMMAND}" "-DD3=${ETCDPP_D3}" "-DJSDIFF=${ETCDPP_JSDIFF}" "-DMODULES=${module_names}" "-DOUTPUT=${page_text}" -P "${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake"
+  DEPENDS embed.cmake page/index.html page/style.css ${modules} "${ETCDPP_D3}" "${ETCDPP_JSDIFF}"
   COMMENT "Joining the page of the console" VERBATIM)
 
 etcdpp_add_library(console
   SOURCES
     src/answer.cc src/key_lists.cc src/key_store.cc src/key_story.cc src/readable.cc src/space.cc src/page.cc src/web_server.cc
-    src/cluster_readings.cc src/console.cc src/database_facts.cc src/logs.cc src/report.cc "${page_text}"
+    src/cluster_readings.cc src/console.cc src/database_facts.cc src/logs.cc src/report.cc src/deleted_prefixes.cc
+    "${page_text}"
   DEPS etcdpp::base etcdpp::mvcc etcdpp::kubernetes
   PRIVATE_DEPS etcdpp::inspect etcdpp::net nlohmann_json::nlohmann_json)
 set_source_files_properties("${page_text}" PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -1,10 +1,12 @@
-# Makes one page from the folder `page` and from d3, and writes it into the source file OUTPUT (see src/page.h).
+# Makes one page from the folder `page`, d3 and jsdiff, and writes it into the source file OUTPUT (see src/page.h).
 #
-#   cmake -DD3=<d3.min.js> -DMODULES=<a.js,b.js,...> -DOUTPUT=<file> -P embed.cmake
+#   cmake -DD3=<d3.min.js> -DJSDIFF=<diff.js> -DMODULES=<a.js,b.js,...> -DOUTPUT=<file> -P embed.cmake
 #
 # The modules become one script, because a report is one file. So a name at the top of a module must be unique.
 set(folder "${CMAKE_CURRENT_LIST_DIR}/page")
-file(READ "${D3}" library)
+file(READ "${D3}" d3)
+file(READ "${JSDIFF}" jsdiff)
+set(library "${d3}\n;${jsdiff}")
 file(READ "${folder}/style.css" style)
 file(READ "${folder}/index.html" page)
 

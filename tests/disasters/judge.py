@@ -13,7 +13,7 @@ from world import CHURN, FORBIDDEN, PATIENCE_SECONDS, Wrong, attempts, call, rea
 FALSE_CLAIM = "it says that nothing is lost, but acknowledged writes are"
 OUTPUTS = ("new", "récupéré", "it's $new; really", "-new")
 # What the exit code of a command that only reads may be. A wrong command line is told by its message.
-INSPECTIONS = {"mvccdump diff": {0, 3}, "mvccdump verify": {1, 2}, "waldump": {0, 3, 4, 5, 6}}
+INSPECTIONS = {"mvccdump diff": {0, 1, 3}, "mvccdump verify": {1, 2}, "waldump": {0, 3, 4, 5, 6}}
 
 
 @dataclasses.dataclass

@@ -9,7 +9,7 @@ const makesMarkup = ["innerHTML", "outerHTML", "insertAdjacentHTML", "html"].map
 export default [
   js.configs.recommended,
   {
-    languageOptions: { globals: { ...globals.browser, d3: "readonly" } },
+    languageOptions: { globals: { ...globals.browser, d3: "readonly", Diff: "readonly" } },
     rules: {
       eqeqeq: "error",
       "max-len": ["error", { code: 120 }],

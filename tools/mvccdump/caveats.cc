@@ -3,6 +3,7 @@
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/inspect/database/lost_commit.h>
 #include <etcdpp/inspect/log_rest.h>
+#include <etcdpp/inspect/start_verdict.h>
 
 namespace etcdpp::mvccdump {
 
@@ -24,18 +25,22 @@ std::string lost_commit_text(base::Env& env, const std::string& file, const data
          base::ShellCommand("mvccdump").word("salvage").path(file).path(rescued).text();
 }
 
+std::vector<std::string> paths_of(std::string_view command, const database::Options& options) {
+  std::vector<std::string> paths{options.path};
+  if (command == "diff" && options.other != options.path) paths.push_back(options.other);
+  return paths;
+}
+
 }  // namespace
 
 Subject examine(base::Env& env, std::string_view command, const database::Options& options, const LogFlags& log,
                 base::ProgressBar& progress) {
-  std::vector<std::string> paths{options.path};
-  if (command == "diff" && options.other != options.path) paths.push_back(options.other);
   // These commands report a lost commit themselves, or read the other one.
   const bool knows_lost_commits = command == "verify" || command == "salvage" || options.salvage;
   // An export to a name that is taken fails at once.
   const bool applies_log = command == "export" && !log.database_only && !env.exists(options.bbolt);
   Subject subject;
-  for (const std::string& path : paths) {
+  for (const std::string& path : paths_of(command, options)) {
     const auto file = database::find_database(env, path);
     if (!file) continue;
     if (const auto lost = knows_lost_commits ? std::nullopt : database::find_lost_commit(env, *file))
@@ -50,6 +55,19 @@ Subject examine(base::Env& env, std::string_view command, const database::Option
     subject.caveats.push_back({subject.whole ? subject.whole->note : rest->warning(env)});
   }
   return subject;
+}
+
+std::vector<Caveat> start_verdicts(base::Env& env, std::string_view command, const database::Options& options,
+                                   const LogFlags& log, bool verified, base::ProgressBar& progress) {
+  std::vector<Caveat> caveats;
+  for (const std::string& path : paths_of(command, options)) {
+    const inspect::StartOptions how{.wal_dir = path == options.path ? log.wal_dir : "", .database_is_whole = verified};
+    const inspect::StartVerdict verdict = inspect::judge_start(env, path, how, progress);
+    // Who asks for a salvage knows of the damage, and wants to know whether something is lost.
+    const bool is_damage = verdict.database_damaged && command != "salvage" && !options.salvage;
+    if (!verdict.remarks.empty()) caveats.push_back({verdict.warning(path), is_damage});
+  }
+  return caveats;
 }
 
 }  // namespace etcdpp::mvccdump

@@ -13,7 +13,7 @@
 
 namespace etcdpp::mvccdump {
 
-/// A reason why an answer may lack the newest writes, although the database could be read. It is printed after the
+/// A reason why an answer may not be the whole truth, although the database could be read. It is printed after the
 /// answer, on standard error.
 struct Caveat {
   /// The text is safe for a terminal, and may have several lines.
@@ -38,5 +38,10 @@ struct Subject {
 /// Examines the databases of a command, and their logs. For `export`, it applies the log to a copy if that is needed.
 Subject examine(base::Env& env, std::string_view command, const inspect::database::Options& options,
                 const LogFlags& log, base::ProgressBar& progress);
+
+/// What a start would make of each database of a command, if there is something to say. `verified` tells that the
+/// command has found PATH whole.
+std::vector<Caveat> start_verdicts(base::Env& env, std::string_view command, const inspect::database::Options& options,
+                                   const LogFlags& log, bool verified, base::ProgressBar& progress);
 
 }  // namespace etcdpp::mvccdump

@@ -30,7 +30,8 @@ constexpr const char* kAbout =
     "Shows the contents of a database of etcdpp (LMDB) or etcd (bbolt). It takes no lock, and writes only the files that you\n"
     "name for salvage and export. You can use it on the directory of a running member: each answer is then that of one\n"
     "commit. If the log of a stopped member has later writes than its database, export applies them to a copy. In all other\n"
-    "cases, a note on standard error says what the answer may lack.";
+    "cases, a note on standard error says what the answer may lack. Each command also checks the files of a stopped member, and\n"
+    "says there if they are damaged, and whether a start would repair or refuse them.";
 constexpr const char* kFooter = R"(PATH is a data directory of etcdpp or etcd, a database file in it, or a saved snapshot. It may also come before the
 command. A PATH without a command means `meta PATH`.
 
@@ -205,25 +206,35 @@ int conclude(const Attempt& ended) {
                   *done == Exit::kNoVerdict ? *done : Exit::kDamage);
 }
 
-int run(const Command& command, database::Options options, const mvccdump::LogFlags& log, database::Format format, bool progress_always, base::StandardOutput& standard_output) {
+// Prints the caveats, and returns the exit code that goes with them.
+int add_caveats(const std::vector<mvccdump::Caveat>& caveats, int code) {
+  for (const mvccdump::Caveat& caveat : caveats)
+    code = complain(caveat.text, caveat.is_damage && code != static_cast<int>(Exit::kCannot) ? Exit::kDamage : static_cast<Exit>(code));
+  return code;
+}
+
+int run(const Command& command, const database::Options& options, const mvccdump::LogFlags& log, database::Format format, bool progress_always, base::StandardOutput& standard_output) {
   constexpr int kAttempts = 5;
   constexpr std::chrono::milliseconds kPause(200);
   const base::SystemClock clock;
   base::ProgressBar progress(clock, base::ProgressBar::standard_error(progress_always));
   // This comes first, so that every write that was acknowledged before the start is in the answer or in a caveat.
   const mvccdump::Subject subject = mvccdump::examine(base::posix_env(), command.name, options, log, progress);
-  if (subject.whole) options.path = subject.whole->path;
-  Attempt ended = attempt(command, options, format, progress, standard_output);
+  database::Options read = options;
+  if (subject.whole) read.path = subject.whole->path;
+  Attempt ended = attempt(command, read, format, progress, standard_output);
   for (int attempts = 1; ended.repeatable && attempts < kAttempts; ++attempts) {
     std::this_thread::sleep_for(kPause);
-    ended = attempt(command, options, format, progress, standard_output);
+    ended = attempt(command, read, format, progress, standard_output);
   }
-  if (ended.output_closed) return ended.done && *ended.done == Exit::kDamage ? static_cast<int>(Exit::kDamage) : 0;
-  int code = conclude(ended);
+  const auto is = [&ended](Exit exit) { return ended.done && *ended.done == exit; };
+  int code = ended.output_closed ? static_cast<int>(is(Exit::kDamage) ? Exit::kDamage : Exit::kFine) : conclude(ended);
   // Later writes do not change the answer about a revision that the database has.
-  if (ended.done && options.revision > 0 && !subject.whole) return code;
-  for (const mvccdump::Caveat& caveat : subject.caveats) code = complain(caveat.text, caveat.is_damage ? Exit::kDamage : static_cast<Exit>(code));
-  return code;
+  const bool is_past = ended.done && options.revision > 0 && !subject.whole;
+  if (!ended.output_closed && !is_past) code = add_caveats(subject.caveats, code);
+  // Whoever reads only the first lines needs the verdict as well.
+  const bool verified = command.run == database::verify_command && is(Exit::kFine);
+  return add_caveats(mvccdump::start_verdicts(base::posix_env(), command.name, options, log, verified, progress), code);
 }
 
 int parse_and_run(int argc, char** argv, base::StandardOutput& standard_output) {

@@ -11,6 +11,7 @@
 #include <etcdpp/base/standard_output.h>
 #include <etcdpp/inspect/log/dump.h>
 #include <etcdpp/inspect/running_member.h>
+#include <etcdpp/inspect/start_verdict.h>
 
 #include "flags.h"
 #include "terminal.h"
@@ -43,6 +44,20 @@ base::Result<inspect::log::Ending> answer(const waldump::Request& request, const
   return inspect::log::dump(env, request.paths, options, hooks, sink);
 }
 
+// Says what a start would make of each data directory. Returns whether a log has lost synced records.
+bool tell_start_verdicts(const waldump::Request& request, base::ProgressBar& bar) {
+  std::vector<std::string> paths = request.paths;
+  if (request.question == Question::kDiff) paths.push_back(request.argument);
+  bool log_damaged = false;
+  for (const std::string& path : paths) {
+    if (!base::posix_env().list(path)) continue;  // a single segment
+    const inspect::StartVerdict verdict = inspect::judge_start(base::posix_env(), path, {}, bar);
+    if (!verdict.remarks.empty()) std::fprintf(stderr, "waldump: %s\n", verdict.warning(path).c_str());
+    log_damaged |= verdict.log_damaged;
+  }
+  return log_damaged;
+}
+
 int run(int argc, char** argv, base::StandardOutput& output) {
   waldump::Parsed parsed = waldump::parse_command_line(argc, argv);
   if (!parsed.request) return parsed.exit_code;
@@ -73,11 +88,12 @@ int run(int argc, char** argv, base::StandardOutput& output) {
   };
   const auto ending = answer(request, hooks, [&](std::string_view bytes) { return output.write(bytes); });
   bar.clear();
-  if (!ending) {
-    std::fprintf(stderr, "waldump: %s\n", base::printable(ending.error().message()).c_str());
-    return 1;
-  }
-  return static_cast<int>(*ending);
+  if (!ending) std::fprintf(stderr, "waldump: %s\n", base::printable(ending.error().message()).c_str());
+  const bool log_damaged = tell_start_verdicts(request, bar);
+  if (!ending) return 1;
+  // A log that has lost whole records at its end looks intact by itself.
+  const bool looks_intact = request.question == Question::kVerify && *ending == inspect::log::Ending::kIntact;
+  return static_cast<int>(looks_intact && log_damaged ? inspect::log::Ending::kDamaged : *ending);
 }
 
 }  // namespace

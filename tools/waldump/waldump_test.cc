@@ -95,7 +95,7 @@ TEST_CASE("waldump: head ends it quietly, and it changes nothing") {
 
 TEST_CASE("waldump: a flag that takes a list leaves the path alone, and ranges and filters reach the library") {
   const Log log;
-  const Run kinds = run("--kind empty,put --type normal --index 10-12 -o json " + log.directory());
+  const Run kinds = run("--kind empty,put --type normal --index 10-12 -o json " + log.directory() + " 2>/dev/null");
   CHECK(kinds.code == 0);
   CHECK(std::count(kinds.output.begin(), kinds.output.end(), '\n') == 4);
   CHECK(run("--kind empty --kind txn --last 2 -o json " + log.directory()).output.find("\"index\":4999") != std::string::npos);

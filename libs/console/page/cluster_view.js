@@ -74,13 +74,18 @@ function plots({ status, readings }, width) {
     status.members.map((member, position) => ({
       name: member.name,
       colour: colour(position),
-      value: (/** @type {Reading} */ reading) => reading.members.find((each) => each.id === member.id)?.[field],
+      value: (/** @type {Reading} */ reading) => {
+        const value = reading.members.find((each) => each.id === member.id)?.[field];
+        // Without a sync, there is no duration.
+        return field === "syncMilliseconds" && value === 0 ? undefined : value;
+      },
     }));
   /** @type {Series} */
   const writes = {
     name: "cluster",
     colour: "var(--text)",
-    value: (reading) => (reading.seconds > 0 ? reading.revisionsPerSecond : undefined),
+    // The revision is 0 if no member has answered.
+    value: (reading, previous) => (reading.revision > 0 && previous?.revision ? reading.revisionsPerSecond : undefined),
   };
   const each = Math.max(width / Math.max(1, Math.min(3, Math.floor(width / 360))) - 44, 200);
   const slowest = (readings.at(-1)?.slowestRequests ?? []).map((request) => {

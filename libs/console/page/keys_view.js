@@ -11,6 +11,7 @@ import {
   crumbs,
   databaseOf,
   empty,
+  finding,
   noDatabase,
   sized,
   storeControls,
@@ -162,7 +163,11 @@ export function keysView(root, about) {
       const answer = await ask("keys", question);
       revision.placeholder = String(answer.newest);
       revision.title = `From ${Math.max(answer.compacted, 1)} to ${answer.newest}`;
-      fill(warnings, caveats(about, answer));
+      fill(
+        warnings,
+        caveats(about, answer),
+        answer.prefixes.map((each) => finding("plain", each)),
+      );
       return keyTable(answer, question);
     });
     for (const row of list.element.querySelectorAll("tr")) {

@@ -9,6 +9,7 @@ import { listenToKeyboard } from "./keyboard.js";
 import { keysView } from "./keys_view.js";
 import { logView } from "./log_view.js";
 import { spaceView } from "./space_view.js";
+import { startVerdicts } from "./start_verdicts.js";
 import { failure, notice } from "./widgets.js";
 
 const [header, main, footer] = /** @type {HTMLElement[]} */ ([...document.querySelectorAll("body > :not(script)")]);
@@ -85,6 +86,7 @@ function start(about) {
     ),
     theme,
   );
+  const verdicts = !about.live && startVerdicts(about);
 
   /** @type {{name: string, show: Promise<ReturnType<View>>} | undefined} */
   let open;
@@ -95,7 +97,7 @@ function start(about) {
       for (const each of views) each.tab.setAttribute("aria-current", String(each.name === name));
       document.title = `${title} · ${subject} · etcdpp`;
       const root = h("div.stack", { "aria-busy": "true" });
-      fill(main, root);
+      fill(main, verdicts, root);
       const stale = about.live && !isReport && why !== "resized" && (name === "keys" || name === "space");
       const refreshed = stale ? refreshKeys(why === "refreshed") : Promise.resolve(null);
       const mount = (/** @type {Child} */ warning) => {

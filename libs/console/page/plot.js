@@ -14,7 +14,10 @@ const plotMargin = { top: 10, right: 8, bottom: 20, left: 44 };
 export function plot(title, readings, lines, width) {
   const now = readings[readings.length - 1].time;
   const ago = (/** @type {Reading} */ reading) => (reading.time - now) / 1000;
-  const highest = d3.max(lines, (line) => d3.max(readings, line.value)) || 1;
+  // The first reading after a pause says nothing about any one moment. Leaving it out also interrupts the line.
+  const measured = (/** @type {Series} */ line, /** @type {Reading} */ reading) =>
+    reading.afterPause ? undefined : line.value(reading, readings[readings.indexOf(reading) - 1]);
+  const highest = d3.max(lines, (line) => d3.max(readings, (reading) => measured(line, reading))) || 1;
   const oldest = Math.max(Math.min(ago(readings[0]), -30), -300);
   const recent = readings.filter((reading) => ago(reading) >= oldest);
   const x = d3
@@ -52,7 +55,7 @@ export function plot(title, readings, lines, width) {
 
   for (const line of lines) {
     /** @type {[number, number][]} */
-    const points = recent.map((reading) => [ago(reading), line.value(reading) ?? NaN]);
+    const points = recent.map((reading) => [ago(reading), measured(line, reading) ?? NaN]);
     const path = d3
       .line()
       .defined(([, value]) => !Number.isNaN(value))
@@ -67,7 +70,7 @@ export function plot(title, readings, lines, width) {
   }
 
   const legend = lines.map((line) => {
-    const last = line.value(readings[readings.length - 1]);
+    const last = measured(line, readings[readings.length - 1]);
     const figure = h("b", {}, last === undefined ? "–" : rounded(last));
     return h("span", {}, styled(h("i.swatch"), { background: line.colour }), `${line.name} `, figure);
   });

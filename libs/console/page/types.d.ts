@@ -3,6 +3,15 @@
 
 /// <reference types="d3" />
 
+/** What the page uses of jsdiff */
+declare const Diff: {
+  diffArrays<T>(
+    a: T[],
+    b: T[],
+    options: { comparator: (one: T, other: T) => boolean },
+  ): { value: T[]; added?: boolean; removed?: boolean }[];
+};
+
 /** The parameters of a question or an address. One that is empty or undefined is left out. */
 type Params = Record<string, string | number | undefined>;
 type Child = Node | string | false | null | undefined | Child[];
@@ -14,6 +23,7 @@ interface Answers {
   /** force: also if that takes long. If the keys are kept, the answer has the cluster's revision and theirs. */
   refresh: { revision?: number; shown?: number };
   /** The following questions have `source`, the position in About.sources. */
+  start: Start;
   database: Database;
   check: Check;
   /** prefix, search, rev, skip, and list: "deleted" or "changes" */
@@ -72,6 +82,8 @@ interface Member {
 /** `etcdppctl top -w json`, and the milliseconds since 1970 */
 interface Reading {
   time: number;
+  /** Nothing was measured for a while before this reading. */
+  afterPause: boolean;
   revision: number;
   seconds: number;
   revisionsPerSecond: number;
@@ -96,9 +108,15 @@ interface Cluster {
 interface Series {
   name: string;
   colour: string;
-  value: (reading: Reading) => number | undefined;
+  value: (reading: Reading, previous?: Reading) => number | undefined;
 }
 
+/** inspect::StartVerdict. The headline is empty if there is nothing to say. */
+interface Start {
+  tone: Tone;
+  headline: string;
+  remarks: Finding[];
+}
 /** `mvccdump meta` and `members` */
 interface Database {
   meta: {
@@ -137,6 +155,8 @@ interface KeyList extends Store {
   skip: number;
   page: number;
   rows: KeyRow[];
+  /** For the deleted keys: the newest prefixes that were deleted whole. Their rows have no commands. */
+  prefixes: Finding[];
 }
 interface KeyRow {
   name: string;

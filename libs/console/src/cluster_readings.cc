@@ -33,10 +33,12 @@ void ClusterReadings::keep_reading() {
   if (reader_ && reader_->done()) {
     if (base::Result<Reading>& reading = reader_->result()) {
       status_.emplace(std::move(reading->status));
+      reading->top["afterPause"] = std::exchange(paused_, false) && !readings_.empty();
       readings_.push_back(std::move(reading->top));
       if (readings_.size() > kMostReadings) readings_.pop_front();
     } else {
       status_.emplace(reading.error());
+      paused_ = true;
     }
     reader_.reset();
   }
@@ -73,6 +75,7 @@ Answer ClusterReadings::answer() {
   const Clock::time_point now = Clock::now();
   if (now - std::exchange(last_call_, now) > kLongestPause) {
     status_.reset();
+    paused_ = true;
     if (reader_ && reader_->done()) reader_.reset();
   }
   keep_reading();

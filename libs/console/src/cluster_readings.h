@@ -36,6 +36,8 @@ class ClusterReadings {
   Clock::time_point next_reading_{};
   std::optional<base::Result<Json>> status_;
   std::deque<Json> readings_;
+  /// Nothing was measured for a while since the last reading.
+  bool paused_ = false;
 
   std::optional<Job<Json>> examiner_;
   Clock::time_point next_examination_{};

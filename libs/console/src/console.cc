@@ -31,7 +31,7 @@ struct Shown {
   bool has_log = false;
   std::optional<Job<KeyStore>> keys{};
   std::optional<Job<LogMap>> log{};
-  std::optional<Job<Json>> facts{}, check{};
+  std::optional<Job<Json>> start{}, facts{}, check{};
 };
 
 namespace {
@@ -105,6 +105,7 @@ class Console::Answers {
     if (std::cmp_greater_equal(source, shown_.size())) return refusal("There is no path with this number.");
     Shown& shown = shown_[static_cast<std::size_t>(source)];
 
+    if (what == "start" && !readings_) return start_of(shown).answer(as_it_is);
     if (what == "log" || what == "frames") {
       if (!shown.log) return refusal("There is no log here.");
       return shown.log->answer(
@@ -162,6 +163,14 @@ class Console::Answers {
     return shown.keys.emplace("reading the keys", [this, &shown](base::ProgressBar& bar) {
       const std::scoped_lock turn(much_memory_);
       return readings_ ? KeyStore::of_cluster(env_, subject_, bar) : KeyStore::of_file(env_, subject_, shown.path, bar);
+    });
+  }
+
+  Job<Json>& start_of(Shown& shown) {
+    if (shown.start) return *shown.start;
+    return shown.start.emplace("looking for damage", [this, &shown](base::ProgressBar& bar) {
+      const std::scoped_lock turn(much_memory_);
+      return describe_start(env_, shown.path, bar);
     });
   }
 

@@ -6,6 +6,7 @@
 
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/inspect/database/command.h>
+#include <etcdpp/inspect/start_verdict.h>
 
 namespace etcdpp::console {
 
@@ -63,6 +64,16 @@ Answer verify_database(base::Env& env, const std::string& path, base::ProgressBa
     check["commands"].push_back(base::ShellCommand("mvccdump").word("salvage").path(path).path("rescued.db").text());
   }
   return check;
+}
+
+Answer describe_start(base::Env& env, const std::string& path, base::ProgressBar& progress) {
+  const inspect::StartVerdict verdict = inspect::judge_start(env, path, {.whole_log = true}, progress);
+  Json remarks = Json::array();
+  for (const inspect::StartVerdict::Remark& remark : verdict.remarks)
+    remarks.push_back(finding(remark.what, remark.commands));
+  const bool is_well = verdict.start == inspect::StartVerdict::Start::kGoesOn;
+  const char* const tone = verdict.is_bad() ? "bad" : !remarks.empty() ? "warn" : is_well ? "good" : "plain";
+  return Json{{"tone", tone}, {"headline", verdict.headline}, {"remarks", std::move(remarks)}};
 }
 
 }  // namespace etcdpp::console

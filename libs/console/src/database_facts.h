@@ -13,5 +13,7 @@ namespace etcdpp::console {
 Answer describe_database(base::Env& env, const std::string& path, base::ProgressBar& progress);
 /// What `mvccdump verify` prints.
 Answer verify_database(base::Env& env, const std::string& path, base::ProgressBar& progress);
+/// The inspect::StartVerdict on a path.
+Answer describe_start(base::Env& env, const std::string& path, base::ProgressBar& progress);
 
 }  // namespace etcdpp::console

@@ -43,6 +43,20 @@ class KeyList {
     });
   }
 
+  /// Call this before the deleted keys are added.
+  void add_deleted_prefixes() {
+    if (!search_.empty()) return;
+    for (const DeletedPrefix& deleted : find_deleted_prefixes(catalog_, revision_, store_.prefix(), prefix_)) {
+      const std::string command = store_.undo_command(deleted);
+      if (command.empty() || deleted.prefix.size() > kLongestName) continue;
+      deleted_prefixes_.push_back(deleted);
+      prefixes_.push_back({{"what", "The prefix " + readable_line(deleted.prefix) + " was deleted at revision " +
+                                        std::to_string(deleted.last) + ". This command brings back its " +
+                                        std::to_string(deleted.keys) + " keys."},
+                           {"commands", Json::array({command})}});
+    }
+  }
+
   void add_found_keys(bool deleted) {
     const auto [first, end] = catalog_.with_prefix(prefix_);
     for (std::size_t position = first; position < end; ++position) {
@@ -52,7 +66,11 @@ class KeyList {
       ++keys_;
       if (!count_row()) continue;
       add_row(key, *change);
-      if (deleted && key.name.size() <= kLongestName) rows_.back()["command"] = store_.undo_command(key, *change);
+      const auto has_it = [&](const DeletedPrefix& all) {
+        return key.name.starts_with(all.prefix) && all.first <= change->main && change->main <= all.last;
+      };
+      if (deleted && key.name.size() <= kLongestName && std::ranges::none_of(deleted_prefixes_, has_it))
+        rows_.back()["command"] = store_.undo_command(key, *change);
     }
   }
 
@@ -82,6 +100,7 @@ class KeyList {
             {"total", total_},
             {"skip", skip_},
             {"page", kRows},
+            {"prefixes", std::move(prefixes_)},
             {"rows", std::move(rows_)}};
   }
 
@@ -106,7 +125,8 @@ class KeyList {
   const std::int64_t revision_;
   const std::uint64_t skip_;
   std::uint64_t keys_ = 0, total_ = 0;
-  Json rows_ = Json::array();
+  std::vector<DeletedPrefix> deleted_prefixes_;
+  Json rows_ = Json::array(), prefixes_ = Json::array();
 };
 
 }  // namespace
@@ -119,6 +139,7 @@ Answer list_keys(const KeyStore& store, const Question& question) {
   KeyList list(store, question, *revision, static_cast<std::uint64_t>(skip));
   const std::string_view which = parameter(question, "list");
   if (which == "deleted") {
+    list.add_deleted_prefixes();
     list.add_found_keys(true);
   } else if (which == "changes") {
     list.add_changes();

@@ -122,16 +122,23 @@ std::string KeyStore::undo_command(const KeyCatalog::Key& key, const KeyCatalog:
   const bool newest = &change == &key.changes.back();
   const bool has_value = !change.deleted || &change != &key.changes.front();
   if (!has_value || (newest && !change.deleted && subject_->cluster)) return {};
-  if (!base::fits_an_argument(key.name) || key.name.size() > kLongestArgument) return {};
+  if (newest && change.deleted) return undelete_command(key.name, {});
+  const std::int64_t revision = std::max(change.deleted ? change.main - 1 : change.main, catalog().compacted());
+  return undelete_command(key.name, {"--rev", std::to_string(revision), "--overwrite"});
+}
+
+std::string KeyStore::undo_command(const DeletedPrefix& deleted) const {
+  return undelete_command(deleted.prefix, {"--rev", std::to_string(deleted.first - 1), "--prefix"});
+}
+
+std::string KeyStore::undelete_command(base::BytesView name, const std::vector<std::string>& flags) const {
+  if (!base::fits_an_argument(name) || name.size() > kLongestArgument) return {};
   base::ShellCommand command = subject_->command;
   command.word("undelete");
   if (!path_.empty()) command.flag("--from", path_);
-  if (!newest || !change.deleted) {
-    const std::int64_t revision = change.deleted ? change.main - 1 : change.main;
-    command.flag("--rev", std::to_string(std::max(revision, catalog().compacted()))).word("--overwrite");
-  }
-  if (key.name.starts_with('-')) command.word("--");
-  return command.word(key.name).text();
+  for (const std::string& flag : flags) command.word(flag);
+  if (name.starts_with('-')) command.word("--");
+  return command.word(name).text();
 }
 
 std::string KeyStore::compaction_command() const {

@@ -10,6 +10,7 @@
 #include <etcdpp/inspect/database/cataloged_file.h>
 
 #include "answer.h"
+#include "deleted_prefixes.h"
 
 namespace etcdpp::console {
 
@@ -35,11 +36,17 @@ class KeyStore {
   /// The command that undoes a deletion, or that makes the value of a put the present one. It is empty if there is
   /// nothing to do, or if no command can name the key.
   std::string undo_command(const KeyCatalog::Key& key, const KeyCatalog::Change& change) const;
+  /// The same for all keys of a prefix.
+  std::string undo_command(const DeletedPrefix& deleted) const;
+  /// The prefix of all keys that were read.
+  base::BytesView prefix() const { return subject_->prefix; }
   /// The command that removes the history of the cluster. It is empty for a file.
   std::string compaction_command() const;
 
  private:
   KeyStore(const Subject& subject, std::string path, inspect::database::CatalogedFile file);
+  /// `undelete` with its source and `flags`, for a key or prefix. It is empty if no argument can be that name.
+  std::string undelete_command(base::BytesView name, const std::vector<std::string>& flags) const;
 
   const Subject* subject_;
   /// Empty for the cluster.

@@ -7,7 +7,7 @@ namespace etcdpp::console {
 
 /// The build makes these from the folder `page` (embed.cmake). The HTML has the style and the scripts in it.
 extern const std::string_view kPageTemplate;
-/// The SHA-256 of d3, of our script and of the style, in hexadecimal.
+/// The SHA-256 of the libraries, of our script and of the style, in hexadecimal.
 extern const std::string_view kLibraryHash, kScriptHash, kStyleHash;
 
 /// The policy that lets the browser run only these scripts and styles, and lets them make no markup from a text. The

@@ -31,6 +31,7 @@ class Gatherer {
     }
     for (std::size_t i = 0; i < about["sources"].size(); ++i) {
       const std::string source = std::to_string(i);
+      if (about["live"] == false) keep({"start", {{"source", source}}});
       if (about["sources"][i]["database"] == true) keep_space(source);
       if (about["sources"][i]["database"] == true && about["live"] == false) {
         keep({"database", {{"source", source}}});

@@ -8,6 +8,7 @@ import base64
 import json
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 import kubernetes_values
@@ -71,6 +72,59 @@ def check_odd_keys(browser, ui):
     stays_text(browser, "space")
 
 
+def check_difference(browser, ui, cluster):
+    lines = [f"setting_{n}: same\n" for n in range(40)]
+    many = [f"{n}\n" for n in range(30_000)]
+    for key, values in {
+        "/text/few": (["first: 1\n", *lines, "gone\n", "end"], ["first: 2\n", *lines[:20], "new\n", *lines[20:], "end"]),
+        "/text/moved": (many, many[::-1]),
+    }.items():
+        for value in values:
+            put(cluster.all["m1"], key, "".join(value))
+    catch_up(cluster)
+    follow(browser, "button", "Read again")
+    visit(browser, ui.url + "#keys?key=/text/few")
+    check_equal("only removed lines are marked so", browser.texts("del"), ["first: 1\n", "gone\n"])
+    check_equal("only added lines are marked so", browser.texts("ins"), ["first: 2\n", "new\n"])
+    picture(browser, "lines")
+    follow(browser, ".equal button", "14 equal lines")
+    check("a click shows the equal lines", "".join(lines[:20]) in browser.texts(".equal"), browser.texts(".equal"))
+    visit(browser, ui.url + "#keys?key=/text/moved")
+    shows(browser, ".change", "Too many lines have moved")
+
+
+def check_deleted_prefix(browser, ui, cluster):
+    first = cluster.all["m1"]
+    put(first, "/shop/item-old", "VALUE")
+    first.ctl("del", "/shop/item-old")
+    for number in range(5):
+        put(first, f"/shop/item-{number}", "VALUE")
+    first.ctl("del", "/shop/item-4")
+    first.ctl("del", "--prefix", "/shop/")
+    put(first, "/shop/lock", "VALUE")
+    catch_up(cluster)
+    follow(browser, "button", "Read again")
+    visit(browser, ui.url + "#keys?list=deleted&prefix=/shop/")
+    shows(browser, ".notice", "The prefix /shop/ was deleted")
+    picture(browser, "prefix")
+    check_equal("only the key that was deleted earlier has a command of its own", len(browser.texts(".undo")), 1)
+    check_equal("the prefix has one", [cluster.paste(it)[0] for it in browser.texts(".notice .command code")], [0])
+    keys = first.ctl("get", "--prefix", "/shop/", "--keys-only")[1].split()
+    check_equal("which brings its keys back", keys, [*(f"/shop/item-{n}" for n in range(5)), "/shop/lock"])
+
+
+def check_gap_in_plots(browser, ui):
+    """Nobody asks for the readings while another page is open."""
+    lines = "document.querySelector('.plot .line')?.getAttribute('d')?.split('M').length - 1"
+    visit(browser, ui.url)
+    browser.wait_for(f"{lines} >= 1")
+    browser.open("about:blank")
+    time.sleep(7)  # a pause counts from 5 s on
+    visit(browser, ui.url)
+    browser.wait_for(f"{lines} >= 2")
+    picture(browser, "gap")
+
+
 def check_cluster(browser, cluster):
     first, saved = cluster.all["m1"], Path(cluster.folder, "saved.db")
     with Ui(CTL, "--endpoints", ",".join(cluster.endpoints)) as ui:
@@ -107,16 +161,26 @@ def check_cluster(browser, cluster):
         catch_up(cluster)
         follow(browser, "button", "Read again")
         check_odd_keys(browser, ui)
+        check_difference(browser, ui, cluster)
+        check_deleted_prefix(browser, ui, cluster)
+        check_gap_in_plots(browser, ui)
 
         cluster.all["m3"].end()
         ui_page.find_stopped_member(browser, "m3")
-        browser.wait_for("document.querySelector('.plot .line').getAttribute('d')")
         for name in ("m1", "m2"):
             cluster.all[name].end()
         browser.wait_for("document.querySelector('.findings .bad') && !document.querySelector('.plot')")
         picture(browser, "no-cluster")
         check("it fetches nothing else", all(url.startswith((ui.origin, "data:,")) for url in browser.requests))
         browser.open("about:blank")
+
+
+def each_view_warns(browser):
+    for view in browser.texts(".tabs a"):
+        follow(browser, ".tabs a", view)
+        shows(browser, ".verdicts .notice.bad", "m2.etcd: a start would re")
+        check_equal(f"{view} has the sound ones too", len(browser.texts(".verdicts .notice.good")), 2)
+        picture(browser, f"verdict-{view}")
 
 
 def check_files(browser, folder):
@@ -126,6 +190,7 @@ def check_files(browser, folder):
         visit(browser, ui.url)
         verdicts = browser.texts(".path .headline")
         check_equal("the overview has the damage", [it for it in verdicts if "damaged" in it], ["The log is damaged."])
+        each_view_warns(browser)
         ui_page.find_flipped_byte(browser, CTL, directories[1], offset)
         entry = ui_page.dump(CTL, "waldump", "--key", f"/odd/{MARKUP}", directories[0])[0]["payload"]["index"]
         visit(browser, f"{ui.url}#log?index={entry}")
@@ -140,6 +205,7 @@ def check_files(browser, folder):
     visit(browser, report.as_uri())
     check_equal("it has three views", browser.texts(".tabs a"), ["Overview", "Space", "Log"])
     check_equal("and the same verdicts", browser.texts(".path .headline"), verdicts)
+    each_view_warns(browser)
     ui_page.find_flipped_byte(browser, CTL, directories[1], offset)
     follow(browser, ".tabs a", "Space")
     follow(browser, ".choices a", "By prefix")

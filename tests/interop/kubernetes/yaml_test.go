@@ -43,7 +43,13 @@ func writeDatabase(t *testing.T, path string, values [][]byte) {
 		t.Fatal(err)
 	}
 	err = database.Update(func(tx *bolt.Tx) error {
-		bucket, err := tx.CreateBucket([]byte("key"))
+		for _, name := range strings.Fields("alarm auth authRoles authUsers cluster key lease members members_removed meta") {
+			if _, err := tx.CreateBucket([]byte(name)); err != nil {
+				return err
+			}
+		}
+		bucket := tx.Bucket([]byte("key"))
+		err := tx.Bucket([]byte("meta")).Put([]byte("consistent_index"), binary.BigEndian.AppendUint64(nil, 1))
 		for i, value := range values {
 			if err != nil {
 				return err

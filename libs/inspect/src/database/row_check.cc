@@ -60,7 +60,7 @@ void RowCheck::run(Source& source, base::ProgressBar& progress) {
   if (marks_.finished > marks_.scheduled) found({"bucket meta", "finishedCompactRev is above scheduledCompactRev"});
   for (const auto& [key, life] : keys_) {
     if (life.lives && life.lease != 0 && !leases_.contains(static_cast<std::uint64_t>(life.lease)))
-      found({"key " + in_quotes(key), "is attached to lease " + base::hex(static_cast<std::uint64_t>(life.lease)) + ", which does not exist"});
+      oddity_({"key " + in_quotes(key), "is attached to lease " + base::hex(static_cast<std::uint64_t>(life.lease)) + ", which does not exist"});
   }
   if (!whole_so_far_) return;
   const auto contradictions = source.contradictions(totals_);
@@ -81,7 +81,7 @@ void RowCheck::check_buckets(Source& source) {
   if (missing == std::vector{Bucket::kCluster, Bucket::kMembers, Bucket::kMembersRemoved}) missing.clear();
   for (const Bucket bucket : missing) found({"bucket " + std::string(backend::bucket_name(bucket)), "is missing"});
   if (const auto foreign = source.foreign_buckets())
-    for (const auto& name : *foreign) found({"bucket " + in_quotes(name), "is unknown to etcd"});
+    for (const auto& name : *foreign) oddity_({"bucket " + in_quotes(name), "is unknown to etcd"});
 }
 
 void RowCheck::check_key_row(const Row& row) {
@@ -133,7 +133,7 @@ void RowCheck::check_meta_row(const Row& row) {
   } else if (row.key == backend::meta_key::kConfState) {
     if (!nlohmann::json::accept(row.value)) wrong("is not JSON");
   } else if (row.key != backend::meta_key::kStorageVersion) {
-    wrong("is unknown to etcd");
+    oddity_({"bucket meta, row " + in_quotes(row.key), "is unknown to etcd"});
   }
 }
 

@@ -19,7 +19,10 @@ namespace etcdpp::inspect::database {
 class RowCheck {
  public:
   using Report = std::function<void(Problem)>;
-  explicit RowCheck(Report report) : report_(std::move(report)) {}
+  explicit RowCheck(const Report& report) : RowCheck(report, report) {}
+  /// `oddity` gets the problems that do not mean a loss: other programs add buckets and rows, and etcd has left keys
+  /// without their leases.
+  RowCheck(Report damage, Report oddity) : report_(std::move(damage)), oddity_(std::move(oddity)) {}
 
   /// Checks all rows. What cannot be read is reported as a problem too, and so is a scan that ended early.
   void run(Source& source, base::ProgressBar& progress);
@@ -41,7 +44,7 @@ class RowCheck {
 
   void found(Problem problem);
 
-  const Report report_;
+  const Report report_, oddity_;
   RowTotals totals_;
   bool whole_so_far_ = true;
   mvcc::Revision last_{-1, 0};

@@ -1,8 +1,4 @@
-#include <etcdpp/bolt/trailer.h>
-#include <etcdpp/inspect/database/lost_commit.h>
-
-#include "one_commit.h"
-#include "row_check.h"
+#include "file_check.h"
 
 namespace etcdpp::inspect::database {
 
@@ -36,39 +32,11 @@ base::Result<Exit> verify_command(Context& context) {
   ETCDPP_ASSIGN(const auto engine, detect_engine(context.env, file));
   if (!engine) return context.open(file).error();
   Findings findings(context.printer);
-  bool in_use = false, only_behind = false;
-  std::uint64_t rows = 0, pages = 0;
-  std::optional<std::uint64_t> free_pages;
-  const CommitWatch watch(context.env, file);
-  const auto source = open_moving_source(context.env, file);
-  if (!source) {
-    findings.add({"the file", source.error().message()});
-  } else {
-    ETCDPP_ASSIGN(const FileFacts facts, (*source)->facts());
-    pages = facts.pages;
-    context.progress.begin("walking pages", 0);
-    ETCDPP_ASSIGN(const PageCheck check, (*source)->check_pages());
-    in_use = check.overtaken;
-    free_pages = check.free_pages;
-    for (const Problem& problem : check.problems) findings.add(problem);
-    findings.add_unlisted(check.problem_count - check.problems.size());
-    const auto lost = find_lost_commit(context.env, file);
-    if (lost && lost->certain) findings.add(lost->problem);
-    if (*engine == Engine::kBbolt) {
-      ETCDPP_ASSIGN(const bolt::Trailer trailer, bolt::check_trailer(context.env, file));
-      if (trailer == bolt::Trailer::kWrong) findings.add({"the last 32 bytes", "the SHA-256 at the end of the snapshot does not match the database"});
-    }
-    RowCheck check_rows([&](const Problem& problem) { findings.add(problem); });
-    check_rows.run(**source, context.progress);
-    rows = check_rows.rows();
-    if (lost && !lost->certain) {
-      only_behind = findings.count() == 0;
-      findings.add(lost->problem);
-    }
-    // Rows of different commits do not have to match. If the file has changed meanwhile, the result says nothing about
-    // it.
-    in_use |= !watch.check();
-  }
+  const auto add = [&findings](const Problem& problem) { findings.add(problem); };
+  ETCDPP_ASSIGN(const FileCheck check, check_file(context.env, file, *engine, context.progress, add, add));
+  findings.add_unlisted(check.unlisted_problems);
+  const bool in_use = check.in_use, only_behind = check.later_state && findings.count() == 0;
+  if (check.later_state) findings.add(*check.later_state);
   context.progress.clear();
   const bool whole = findings.count() == 0;
   const char* verdict = whole && !in_use ? "whole" : in_use ? "the database is being written to: no verdict" : only_behind ? "valid, but the file has a later state" : "damaged";
@@ -76,9 +44,9 @@ base::Result<Exit> verify_command(Context& context) {
                               {"verdict", Text{verdict}},
                               {"problems", findings.count()},
                               field_if(findings.unlisted() > 0, "problems_not_listed", findings.unlisted()),
-                              {"pages", pages},
-                              field_if(free_pages.has_value(), "free_pages", free_pages.value_or(0)),
-                              {"rows", rows}});
+                              {"pages", check.pages},
+                              field_if(check.free_pages.has_value(), "free_pages", check.free_pages.value_or(0)),
+                              {"rows", check.rows}});
   return in_use ? Exit::kNoVerdict : whole ? Exit::kFine : Exit::kDamage;
 }
 

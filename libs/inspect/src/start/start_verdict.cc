@@ -1,0 +1,164 @@
+#include <etcdpp/inspect/start_verdict.h>
+
+#include <cctype>
+#include <optional>
+#include <utility>
+
+#include <etcdpp/base/bytes.h>
+#include <etcdpp/base/shell_command.h>
+#include <etcdpp/inspect/log/records.h>
+#include <etcdpp/wal/layout.h>
+
+#include "database/file_check.h"
+#include "member_files.h"
+#include "start_checks.h"
+
+namespace etcdpp::inspect {
+
+namespace {
+
+using Start = StartVerdict::Start;
+
+/// The first of some problems.
+class FirstProblem {
+ public:
+  database::RowCheck::Report report() {
+    return [this](const database::Problem& problem) {
+      if (text_.empty()) text_ = problem.where + ": " + problem.what;
+    };
+  }
+  const std::string& text() const { return text_; }
+
+ private:
+  std::string text_;
+};
+
+class StartJudge {
+ public:
+  StartJudge(base::Env& env, MemberFiles files, const StartOptions& options, base::ProgressBar& progress)
+      : env_(env), files_(std::move(files)), options_(options), progress_(progress) {}
+
+  StartVerdict judge() && {
+    if (!has_running_member(env_, files_)) {
+      if (const auto checked = check_files(); !checked)
+        remark("the files could not be checked: " + checked.error().message());
+    }
+    // A member may also have begun during the checks.
+    if (in_use_ || has_running_member(env_, files_)) verdict_ = {.start = Start::kRunning};
+    if (!files_.data_dir.empty() && env_.exists(wal::member_directory(files_.data_dir) + "/DIVERGED"))
+      remark("the member has found that its data differ from those of a majority, so it serves no clients");
+    verdict_.headline = headline();
+    return std::move(verdict_);
+  }
+
+ private:
+  void remark(std::string what, std::vector<std::string> commands = {}) {
+    verdict_.remarks.push_back({std::move(what), std::move(commands)});
+  }
+
+  base::Result<> check_files() {
+    if (!files_.database.empty() && !options_.database_is_whole) ETCDPP_TRY(check_database());
+    if (files_.log_directory.empty()) return {};
+    progress_.begin("reading the log", 0);
+    const bool reads_database = !verdict_.database_damaged || start_reads_database(env_, files_.database);
+    std::optional<Objection> objection;
+    if (reads_database) {
+      ETCDPP_ASSIGN(objection, find_objection(env_, files_));
+    }
+    verdict_.start = reads_database && !objection ? Start::kGoesOn : Start::kRefuses;
+    if (objection) {
+      verdict_.log_damaged = objection->about == Objection::About::kLog;
+      remark(objection->what);
+      if (verdict_.log_damaged)
+        verdict_.remarks.back().commands = {
+            base::ShellCommand("waldump").word("--verify").path(files_.log_directory).text()};
+    } else if (files_.database.empty()) {
+      remark("the database is missing; a start makes it again from the log");
+    }
+    return options_.whole_log && !verdict_.log_damaged ? check_whole_log() : base::Result<>();
+  }
+
+  base::Result<> check_database() {
+    const std::string& file = files_.database;
+    ETCDPP_ASSIGN(const auto engine, database::detect_engine(env_, file));
+    // A file that stands alone may be anything, and whoever opens it says so.
+    if (!engine && files_.data_dir.empty()) return {};
+    FirstProblem damage, oddity;
+    if (!engine) {
+      damage.report()({file, "it has the format of neither etcdpp nor etcd"});
+    } else {
+      ETCDPP_ASSIGN(const auto check, check_file(env_, file, *engine, progress_, damage.report(), oddity.report()));
+      in_use_ = check.in_use;
+    }
+    checked_database_ = true;
+    verdict_.database_damaged = !damage.text().empty();
+    const std::string verify = base::ShellCommand("mvccdump").word("verify").path(file).text();
+    if (verdict_.database_damaged)
+      remark("the database is damaged, so keys may be missing, old or wrong (" + damage.text() + ")",
+             {verify, base::ShellCommand("mvccdump").word("salvage").path(file).path("rescued.db").text()});
+    else if (!oddity.text().empty())
+      remark("the database has something that a member does not write (" + oddity.text() + ")", {verify});
+    return {};
+  }
+
+  base::Result<> check_whole_log() {
+    const auto ignore = [](const wal::Record&) { return base::Result<>(); };
+    ETCDPP_ASSIGN(const log::LogEnd end, log::read_records(env_, files_.log_directory, {}, ignore));
+    if (end.ending == log::Ending::kIntact || end.ending == log::Ending::kTornTail) return {};
+    verdict_.log_damaged = end.ending == log::Ending::kDamaged || end.ending == log::Ending::kUnreadable;
+    remark("the log is not intact: " + end.text);
+    return {};
+  }
+
+  std::string headline() const {
+    switch (verdict_.start) {
+      case Start::kRunning:
+        return "a member runs on these files, so they were not checked";
+      case Start::kRepairs:
+        return "a start would repair this directory";
+      case Start::kRefuses:
+        return "a start would refuse this directory";
+      case Start::kGoesOn:
+        if (verdict_.is_bad()) return "this directory is damaged, but a start would not notice";
+        return verdict_.remarks.empty() ? "a start would find no damage" : "a start would go on";
+      case Start::kUnknown:
+        break;
+    }
+    if (verdict_.database_damaged) return "this database is not whole";
+    if (!files_.data_dir.empty() && files_.log_directory.empty())
+      return "there is no log here; a start needs it, or a --wal-dir that names it";
+    if (!verdict_.remarks.empty()) return "these files need a closer look";
+    return checked_database_ ? "no damage was found in this database" : "";
+  }
+
+  base::Env& env_;
+  const MemberFiles files_;
+  const StartOptions& options_;
+  base::ProgressBar& progress_;
+  StartVerdict verdict_;
+  bool checked_database_ = false;
+  bool in_use_ = false;
+};
+
+}  // namespace
+
+std::string StartVerdict::warning(const std::string& path) const {
+  if (remarks.empty()) return {};
+  std::string text = base::printable(path) + ": " + headline + ".";
+  for (const Remark& remark : remarks) {
+    std::string sentence = base::printable(remark.what);
+    sentence.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(sentence.front())));
+    text += "\n" + sentence + (remark.commands.empty() ? "." : ":");
+    for (const std::string& command : remark.commands) text += "\n  " + command;
+  }
+  return text;
+}
+
+StartVerdict judge_start(base::Env& env, const std::string& path, const StartOptions& options,
+                         base::ProgressBar& progress) {
+  StartVerdict verdict = StartJudge(env, find_member_files(env, path, options.wal_dir), options, progress).judge();
+  progress.clear();
+  return verdict;
+}
+
+}  // namespace etcdpp::inspect

@@ -1,0 +1,180 @@
+#!/usr/bin/env python3
+"""mvccdump, waldump and the page say of a damaged directory what a real start then does, and never hide a loss.
+
+usage: start_verdicts.py <etcdppctl> <etcdppd> [--rounds N] [--seed S]
+
+Each round causes every kind of damage once, at places that the seed decides.
+"""
+
+import argparse
+import os
+import random
+import shutil
+import subprocess
+import tempfile
+from pathlib import Path
+
+from logged_in import b64
+from member import ENV, Member, check, check_equal, end
+from ui_page import Ui, dump
+
+parser = argparse.ArgumentParser()
+parser.add_argument("ctl", type=os.path.abspath)
+parser.add_argument("server", type=os.path.abspath)
+parser.add_argument("--rounds", type=int, default=1)
+parser.add_argument("--seed", type=int, default=1)
+ARGUMENTS = parser.parse_args()
+CTL, SERVER = ARGUMENTS.ctl, ARGUMENTS.server
+DATABASE, PAGE = "member/etcdpp/data.lmdb", 4096
+QUICK = {"--heartbeat-interval": 10, "--election-timeout": 100, "--snapshot-count": 20}
+OUTCOMES = {"a start would refuse": "refuses", "a start would repair": "repairs"}
+
+
+def run(program, *arguments):
+    command = [Path(CTL).with_name(program), *map(str, arguments)]
+    return subprocess.run(command, capture_output=True, text=True, errors="replace", env=ENV, check=False)
+
+
+def segment(directory):
+    return sorted(directory.glob("member/wal/*.wal"))[-1]
+
+
+def copy(source, target):
+    subprocess.run(["cp", "-r", "--sparse=always", source, target], check=True)
+
+
+def write_keys(directory, numbers, flags=()):
+    member = Member(CTL, SERVER, str(directory), QUICK | dict(flags)).must_be_ready()
+    for number in numbers:
+        puts = [{"request_put": {"key": b64(f"key-{number}-{n}"), "value": b64("v" * 200)}} for n in range(5)]
+        assert "header" in member.call("/v3/kv/txn", {"success": puts})
+    member.end()
+    os.truncate(segment(directory), 1 << 20)  # most of it is zeros, which take time to read
+
+
+def overwrite(path, offset, data):
+    with open(path, "r+b") as file:
+        file.seek(offset)
+        file.write(data)
+
+
+def flip_in_key(path, chance):
+    data = path.read_bytes()
+    at = data.rindex(b"key-%d-" % chance.randrange(60))
+    overwrite(path, at, bytes([data[at] ^ 1]))
+
+
+def zero_page(directory, chance):
+    data = (directory / DATABASE).read_bytes()
+    used = [at for at in range(2 * PAGE, len(data), PAGE) if any(data[at : at + 16])]
+    overwrite(directory / DATABASE, chance.choice(used), bytes(PAGE))
+
+
+def lose_end_of_log(directory, chance):
+    frames = [it for it in dump(CTL, "waldump", "--frames", segment(directory)) if it.get("type") == "entry"]
+    overwrite(segment(directory), chance.choice(frames[-20:-1])["offset"], bytes(1 << 18))
+
+
+def take(part, source):
+    def replace(directory, _):
+        subprocess.run(["rm", "-r", directory / part], check=True)
+        copy(directory.with_name(source) / part, directory / part)
+
+    return replace
+
+
+def as_of_etcd(directory, _):
+    run("mvccdump", "export", "--bbolt", directory / "member/snap/db", directory)
+    shutil.rmtree(directory / "member/etcdpp")
+
+
+def etcd_without_branches(directory, chance):
+    as_of_etcd(directory, chance)
+    data = (directory / "member/snap/db").read_bytes()
+    branches = [at for at in range(0, len(data), PAGE) if data[at + 8 : at + 10] == b"\1\0"]
+    overwrite(directory / "member/snap/db", chance.choice(branches), bytes(PAGE))
+
+
+DAMAGES = {
+    "nothing": lambda *_: None,
+    "a bit of a row": lambda directory, chance: flip_in_key(directory / DATABASE, chance),
+    "a page": zero_page,
+    "a meta page": lambda directory, chance: overwrite(directory / DATABASE, chance.randrange(2) * PAGE, bytes(PAGE)),
+    "a short database": lambda directory, chance: os.truncate(directory / DATABASE, chance.randrange(3, 12) * PAGE),
+    "no database": lambda directory, _: (directory / DATABASE).unlink(),
+    "an older database": take(DATABASE, "older"),
+    "a foreign database": take(DATABASE, "foreign"),
+    "a bit of the log": lambda directory, chance: flip_in_key(segment(directory), chance),
+    "the end of the log": lose_end_of_log,
+    "an older log": take("member/wal", "older"),
+    "a directory of etcd": as_of_etcd,
+    "a page of etcd": etcd_without_branches,
+}
+
+
+def outcome_in(text):
+    return next((outcome for words, outcome in OUTCOMES.items() if words in text), "goes on")
+
+
+def real_outcome(directory):
+    member = Member(CTL, SERVER, str(directory), QUICK)
+    member.end()
+    return "refuses" if not member.ready else "repairs" if any(directory.glob("member/damaged-*")) else "goes on"
+
+
+def check_damage(what, directory, keys):
+    listed, verified = run("mvccdump", "ls", directory), run("waldump", "--verify", directory)
+    with Ui(CTL, directory) as ui:
+        page = ui.ask("start")
+    said = {"mvccdump": listed.stderr, "waldump": verified.stderr, "the page": page["headline"]}
+    said["mvccdump of the folder member"] = run("mvccdump", "members", directory / "member").stderr
+    said["waldump of the log"] = run("waldump", "--last", 1, directory / "member/wal/").stderr
+    whole = run("mvccdump", "verify", directory).returncode == 0
+    real = real_outcome(directory)
+    print(f"{what}: a start {real}", flush=True)
+    for who, text in said.items():
+        check(f"{what}: {who} says that a start {real}", outcome_in(text) == real, text)
+    check(f"{what}: keys are not missing in silence", listed.stdout == keys or listed.stderr, listed.stdout)
+    check(f"{what}: ls fails if verify does", (listed.returncode == 0) == whole, listed)
+    if real != "goes on" or not whole:
+        check(f"{what}: the page does not look well", page["tone"] != "good" and page["remarks"], page)
+    if what in ("nothing", "a directory of etcd"):
+        check_equal(f"{what}: nobody warns", (listed.stderr, verified.stderr, page["tone"]), ("", "", "good"))
+    if "log" in what:
+        check(f"{what}: waldump --verify fails", verified.returncode == 4, verified)
+
+
+def check_each_command(folder):
+    directory = folder / "broken"
+    copy(folder / "sound", directory)
+    take("member/wal", "older")(directory, None)
+    lines = [[name] for name in "buckets revisions keys ls leases auth members meta stats hash verify export".split()]
+    lines += [["ls", "--rev", 3], ["get", "key-1-1"], ["history", "key-1-1"], ["salvage", folder / "rescued.db"]]
+    for name, *words in lines:
+        said = run("mvccdump", name, directory, *words).stderr
+        check(f"mvccdump {name} {words} has the verdict", outcome_in(said) != "goes on", said)
+    for words in (["--summary"], ["--frames"], ["--history", "key-1-1"], ["--salvage", folder / "salvaged"]):
+        said = run("waldump", *words, directory).stderr
+        check(f"waldump {words} has the verdict", outcome_in(said) != "goes on", said)
+    for done in (run("mvccdump", "diff", folder / "sound", directory), run("waldump", folder / "sound", "--diff", directory)):
+        check("so has the second path of a comparison", outcome_in(done.stderr) != "goes on", done.stderr)
+
+
+def main():
+    with tempfile.TemporaryDirectory(prefix="etcdpp-verdicts-") as temporary:
+        folder, chance = Path(temporary), random.Random(ARGUMENTS.seed)
+        write_keys(folder / "foreign", [0], {"--initial-cluster-token": "foreign"})
+        write_keys(folder / "sound", range(30))
+        copy(folder / "sound", folder / "older")
+        write_keys(folder / "sound", range(30, 60))
+        keys = run("mvccdump", "ls", folder / "sound").stdout
+        for what, damage in list(DAMAGES.items()) * ARGUMENTS.rounds:
+            copy(folder / "sound", folder / "damaged")
+            damage(folder / "damaged", chance)
+            check_damage(what, folder / "damaged", keys)
+            shutil.rmtree(folder / "damaged")
+        check_each_command(folder)
+    end()
+
+
+main()
