@@ -24,8 +24,9 @@ etcdpp_add_library(inspect
     src/log/history/logged_users.cc src/log/history/refusals.cc src/log/history/v2_keys.cc src/log/history/witness.cc
     src/database/cataloged_file.cc src/database/key_catalog.cc src/log/frames/frame_details.cc src/log/commands/log_map.cc
     src/database/file_check.cc src/start/member_files.cc src/start/start_checks.cc src/start/start_verdict.cc
+    src/start/repairs.cc
   DEPS etcdpp::base etcdpp::wal etcdpp::bolt etcdpp::backend etcdpp::mvcc etcdpp::exchange etcdpp::kubernetes
-  PRIVATE_DEPS etcdpp::auth etcdpp::proto etcdpp::messages fmt::fmt $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+  PRIVATE_DEPS etcdpp::repair etcdpp::auth etcdpp::proto etcdpp::messages fmt::fmt $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 
 etcdpp_add_test(inspect_log_test
   SOURCES

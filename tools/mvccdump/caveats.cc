@@ -64,7 +64,8 @@ std::vector<Caveat> start_verdicts(base::Env& env, std::string_view command, con
     const inspect::StartOptions how{.wal_dir = path == options.path ? log.wal_dir : "", .database_is_whole = verified};
     const inspect::StartVerdict verdict = inspect::judge_start(env, path, how, progress);
     // Who asks for a salvage knows of the damage, and wants to know whether something is lost.
-    const bool is_damage = verdict.database_damaged && command != "salvage" && !options.salvage;
+    const bool salvages = command == "salvage" || options.salvage;
+    const bool is_damage = (verdict.database_damaged && !salvages) || (verdict.refilling && command != "verify");
     if (!verdict.remarks.empty()) caveats.push_back({verdict.warning(path), is_damage});
   }
   return caveats;

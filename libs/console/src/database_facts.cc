@@ -72,7 +72,10 @@ Answer describe_start(base::Env& env, const std::string& path, base::ProgressBar
   for (const inspect::StartVerdict::Remark& remark : verdict.remarks)
     remarks.push_back(finding(remark.what, remark.commands));
   const bool is_well = verdict.start == inspect::StartVerdict::Start::kGoesOn;
-  const char* const tone = verdict.is_bad() ? "bad" : !remarks.empty() ? "warn" : is_well ? "good" : "plain";
+  const char* const tone = verdict.is_bad() || verdict.refilling ? "bad"
+                           : !remarks.empty()                    ? "warn"
+                           : is_well                             ? "good"
+                                                                 : "plain";
   return Json{{"tone", tone}, {"headline", verdict.headline}, {"remarks", std::move(remarks)}};
 }
 

@@ -76,7 +76,10 @@ def check_difference(browser, ui, cluster):
     lines = [f"setting_{n}: same\n" for n in range(40)]
     many = [f"{n}\n" for n in range(30_000)]
     for key, values in {
-        "/text/few": (["first: 1\n", *lines, "gone\n", "end"], ["first: 2\n", *lines[:20], "new\n", *lines[20:], "end"]),
+        "/text/few": (
+            ["first: 1\n", *lines, "gone\n", "end"],
+            ["first: 2\n", *lines[:20], "new\n", *lines[20:], "end"],
+        ),
         "/text/moved": (many, many[::-1]),
     }.items():
         for value in values:

@@ -7,6 +7,7 @@ Each round causes every kind of damage once, at places that the seed decides.
 """
 
 import argparse
+import json
 import os
 import random
 import shutil
@@ -15,7 +16,8 @@ import tempfile
 from pathlib import Path
 
 from logged_in import b64
-from member import ENV, Member, check, check_equal, end
+from member import ENV, Member, check, check_equal, end, wait_until
+from members import Members
 from ui_page import Ui, dump
 
 parser = argparse.ArgumentParser()
@@ -107,6 +109,7 @@ DAMAGES = {
     "a bit of the log": lambda directory, chance: flip_in_key(segment(directory), chance),
     "the end of the log": lose_end_of_log,
     "an older log": take("member/wal", "older"),
+    "no log": lambda directory, _: shutil.rmtree(directory / "member/wal"),
     "a directory of etcd": as_of_etcd,
     "a page of etcd": etcd_without_branches,
 }
@@ -122,13 +125,47 @@ def real_outcome(directory):
     return "refuses" if not member.ready else "repairs" if any(directory.glob("member/damaged-*")) else "goes on"
 
 
+def all_say(what, path, words):
+    with Ui(CTL, path) as ui:
+        said = [str(ui.ask("start")), run("mvccdump", path).stderr, run("waldump", "--verify", path).stderr]
+    for who, text in zip(("the page", "mvccdump", "waldump"), said, strict=True):
+        check(f"{what}: {who} says {words}", all(it in text for it in words), text)
+
+
+def check_report(what, directory):
+    (aside,) = directory.glob("member/damaged-*")
+    report = json.loads((aside / "report.json").read_text())
+    all_say(what, directory, [f"repair ({report['repair']}) at {report['time']}", str(aside)])
+    all_say(what, aside, ["has set these files aside", report["time"], report["member_id"], report["finding"][-20:]])
+
+
+def check_refill():
+    """Without m2, nobody can be elected, so m1 stays under its floor."""
+    with Members(CTL, SERVER) as members:
+        directory = Path(members.directory("m1"))
+        members.all["m2"].end()
+        wait_until("m1 has the last term", lambda: members.all["m1"].ctl("put", "a", "b")[0] == 0)
+        members.all["m1"].end()
+        shutil.rmtree(directory / "member/wal")
+        check("a refill is foreseen", "refilled by the leader" in (said := run("mvccdump", directory).stderr), said)
+        refilling = members.restart("m1")
+        wait_until("the refill begins", lambda: "repairs itself" in refilling.log(), detail=refilling.log)
+        wait_until("the member runs", lambda: "now serving peer" in refilling.log(), detail=refilling.log)
+        members.all["m3"].end(kill=True)
+        refilling.end()
+        all_say("a refill", directory, ["under a floor"])
+        check_equal("its keys are not the whole", run("mvccdump", "ls", directory).returncode, 1)
+        check_report("a refill", directory)
+
+
 def check_damage(what, directory, keys):
     listed, verified = run("mvccdump", "ls", directory), run("waldump", "--verify", directory)
     with Ui(CTL, directory) as ui:
         page = ui.ask("start")
     said = {"mvccdump": listed.stderr, "waldump": verified.stderr, "the page": page["headline"]}
     said["mvccdump of the folder member"] = run("mvccdump", "members", directory / "member").stderr
-    said["waldump of the log"] = run("waldump", "--last", 1, directory / "member/wal/").stderr
+    if (directory / "member/wal").exists():
+        said["waldump of the log"] = run("waldump", "--last", 1, directory / "member/wal/").stderr
     whole = run("mvccdump", "verify", directory).returncode == 0
     real = real_outcome(directory)
     print(f"{what}: a start {real}", flush=True)
@@ -140,7 +177,9 @@ def check_damage(what, directory, keys):
         check(f"{what}: the page does not look well", page["tone"] != "good" and page["remarks"], page)
     if what in ("nothing", "a directory of etcd"):
         check_equal(f"{what}: nobody warns", (listed.stderr, verified.stderr, page["tone"]), ("", "", "good"))
-    if "log" in what:
+    if real == "repairs":
+        check_report(what, directory)
+    if "log" in what and what != "no log":
         check(f"{what}: waldump --verify fails", verified.returncode == 4, verified)
 
 
@@ -156,7 +195,10 @@ def check_each_command(folder):
     for words in (["--summary"], ["--frames"], ["--history", "key-1-1"], ["--salvage", folder / "salvaged"]):
         said = run("waldump", *words, directory).stderr
         check(f"waldump {words} has the verdict", outcome_in(said) != "goes on", said)
-    for done in (run("mvccdump", "diff", folder / "sound", directory), run("waldump", folder / "sound", "--diff", directory)):
+    for done in (
+        run("mvccdump", "diff", folder / "sound", directory),
+        run("waldump", folder / "sound", "--diff", directory),
+    ):
         check("so has the second path of a comparison", outcome_in(done.stderr) != "goes on", done.stderr)
 
 
@@ -174,6 +216,7 @@ def main():
             check_damage(what, folder / "damaged", keys)
             shutil.rmtree(folder / "damaged")
         check_each_command(folder)
+    check_refill()
     end()
 
 

@@ -10,7 +10,9 @@
 #include <etcdpp/backend/received_database.h>
 #include <etcdpp/exchange/import.h>
 #include <etcdpp/inspect/database/files.h>
+#include <etcdpp/repair/promises.h>
 #include <etcdpp/wal/layout.h>
+#include <etcdpp/wal/remains.h>
 #include <etcdpp/wal/wal.h>
 
 namespace etcdpp::inspect {
@@ -80,6 +82,19 @@ std::optional<Objection> object_to_database(base::Env& env, const MemberFiles& f
                                              files.database, state.consistent_index, of_etcd, theirs)};
 }
 
+/// A log that has lost its last segment or its last vote looks whole by itself.
+Objected object_with_promises(base::Env& env, const MemberFiles& files, const wal::ReadResult& log) {
+  const auto promises = repair::read_promises(env, files.data_dir).value_or(std::nullopt);
+  if (!promises || promises->member_id != log.metadata.node_id || promises->cluster_id != log.metadata.cluster_id)
+    return std::nullopt;
+  ETCDPP_ASSIGN(const std::uint64_t newest, wal::newest_segment(env, files.log_directory));
+  if (newest >= promises->segment && !promises->exceed(log.hard_state)) return std::nullopt;
+  return Objection{About::kLog,
+                   fmt::format("the log has lost its end: it has segment {:x} and term {}, but the member had reached "
+                               "segment {:x} and term {}, or had voted",
+                               newest, log.hard_state.term, promises->segment, promises->term)};
+}
+
 Objected object_to_log(base::Env& env, const MemberFiles& files, const database::FileState& state) {
   const raft::Index applied = state.consistent_index;
   const auto start = wal::find_start(env, files.log_directory, applied);
@@ -100,7 +115,7 @@ Objected object_to_log(base::Env& env, const MemberFiles& files, const database:
     return Objection{About::kPair,
                      fmt::format("the database has applied entry {} of term {}, but in the log that entry has term {}",
                                  applied, state.term, entry->term)};
-  return std::nullopt;
+  return object_with_promises(env, files, *read);
 }
 
 }  // namespace

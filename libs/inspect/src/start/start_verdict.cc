@@ -7,10 +7,13 @@
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/inspect/log/records.h>
+#include <etcdpp/repair/errc.h>
+#include <etcdpp/repair/promises.h>
 #include <etcdpp/wal/layout.h>
 
 #include "database/file_check.h"
 #include "member_files.h"
+#include "repairs.h"
 #include "start_checks.h"
 
 namespace etcdpp::inspect {
@@ -18,6 +21,7 @@ namespace etcdpp::inspect {
 namespace {
 
 using Start = StartVerdict::Start;
+using Found = repair::Finding::Kind;
 
 /// The first of some problems.
 class FirstProblem {
@@ -39,14 +43,17 @@ class StartJudge {
       : env_(env), files_(std::move(files)), options_(options), progress_(progress) {}
 
   StartVerdict judge() && {
+    if (auto report = files_.data_dir.empty() ? std::nullopt : report_in(env_, files_.data_dir)) {
+      is_set_aside_ = true;
+      verdict_.remarks.push_back(*std::move(report));
+    }
     if (!has_running_member(env_, files_)) {
       if (const auto checked = check_files(); !checked)
         remark("the files could not be checked: " + checked.error().message());
     }
     // A member may also have begun during the checks.
     if (in_use_ || has_running_member(env_, files_)) verdict_ = {.start = Start::kRunning};
-    if (!files_.data_dir.empty() && env_.exists(wal::member_directory(files_.data_dir) + "/DIVERGED"))
-      remark("the member has found that its data differ from those of a majority, so it serves no clients");
+    if (!files_.data_dir.empty() && !is_set_aside_) tell_state_of_member();
     verdict_.headline = headline();
     return std::move(verdict_);
   }
@@ -56,26 +63,66 @@ class StartJudge {
     verdict_.remarks.push_back({std::move(what), std::move(commands)});
   }
 
+  void tell_state_of_member() {
+    if (env_.exists(wal::member_directory(files_.data_dir) + "/DIVERGED"))
+      remark("the member has found that its data differ from those of a majority, so it serves no clients");
+    verdict_.refilling = repair::is_refilling(env_, files_.data_dir);
+    if (verdict_.refilling)
+      remark("the member is under a floor: until the leader has refilled it, these files have only a part of its data");
+    for (StartVerdict::Remark& each : past_repairs(env_, files_.data_dir)) verdict_.remarks.push_back(std::move(each));
+  }
+
   base::Result<> check_files() {
     if (!files_.database.empty() && !options_.database_is_whole) ETCDPP_TRY(check_database());
-    if (files_.log_directory.empty()) return {};
+    if (files_.data_dir.empty()) return {};
     progress_.begin("reading the log", 0);
-    const bool reads_database = !verdict_.database_damaged || start_reads_database(env_, files_.database);
-    std::optional<Objection> objection;
-    if (reads_database) {
-      ETCDPP_ASSIGN(objection, find_objection(env_, files_));
+    if (!is_set_aside_) ETCDPP_TRY(follow_start());
+    const bool reads_log = options_.whole_log && !verdict_.log_damaged && !files_.log_directory.empty();
+    return reads_log ? check_whole_log() : base::Result<>();
+  }
+
+  /// Takes the steps of a start in their order, up to the first that fails.
+  base::Result<> follow_start() {
+    const auto promises = repair::read_promises(env_, files_.data_dir);
+    if (!promises && promises.error().code.category() != make_error_code(repair::Errc::kFloorLost).category())
+      return promises.error();
+    if (!promises) {
+      remark(promises.error().message());
+      return fail_with(Found::kRolledBack);
     }
-    verdict_.start = reads_database && !objection ? Start::kGoesOn : Start::kRefuses;
-    if (objection) {
-      verdict_.log_damaged = objection->about == Objection::About::kLog;
+    if (*promises && (*promises)->underway) {
+      verdict_.start = Start::kRepairs;
+      remark("a repair was interrupted, so files may be missing; a start goes on with it");
+      return {};
+    }
+    if (files_.log_directory.empty()) {
+      if (!*promises || (*promises)->wal_dir != options_.wal_dir) return {};
+      verdict_.log_damaged = true;
+      remark("the log is missing");
+      return fail_with(Found::kUnclear);
+    }
+    if (verdict_.database_damaged && !start_reads_database(env_, files_.database)) return fail_with(Found::kDatabase);
+    ETCDPP_ASSIGN(const std::optional<Objection> objection, find_objection(env_, files_));
+    if (!objection) {
+      verdict_.start = Start::kGoesOn;
+      if (files_.database.empty()) remark("the database is missing; a start makes it again from the log");
+      return {};
+    }
+    if (objection->about != Objection::About::kLog) {
       remark(objection->what);
-      if (verdict_.log_damaged)
-        verdict_.remarks.back().commands = {
-            base::ShellCommand("waldump").word("--verify").path(files_.log_directory).text()};
-    } else if (files_.database.empty()) {
-      remark("the database is missing; a start makes it again from the log");
+      return fail_with(Found::kUnclear);
     }
-    return options_.whole_log && !verdict_.log_damaged ? check_whole_log() : base::Result<>();
+    verdict_.log_damaged = true;
+    remark(objection->what, {base::ShellCommand("waldump").word("--verify").path(files_.log_directory).text()});
+    return fail_with(Found::kLogRefused);
+  }
+
+  /// A start that has failed looks for a repair.
+  base::Result<> fail_with(Found finding) {
+    RepairForecast forecast = forecast_repair(env_, files_, options_.wal_dir, finding);
+    verdict_.start = forecast.repairs ? Start::kRepairs : Start::kRefuses;
+    if (!forecast.what.empty()) remark(std::move(forecast.what));
+    return {};
   }
 
   base::Result<> check_database() {
@@ -111,6 +158,7 @@ class StartJudge {
   }
 
   std::string headline() const {
+    if (is_set_aside_) return "a repair has set these files aside, and the member no longer uses them";
     switch (verdict_.start) {
       case Start::kRunning:
         return "a member runs on these files, so they were not checked";
@@ -120,6 +168,7 @@ class StartJudge {
         return "a start would refuse this directory";
       case Start::kGoesOn:
         if (verdict_.is_bad()) return "this directory is damaged, but a start would not notice";
+        if (verdict_.refilling) return "a start would go on with the refill";
         return verdict_.remarks.empty() ? "a start would find no damage" : "a start would go on";
       case Start::kUnknown:
         break;
@@ -138,6 +187,7 @@ class StartJudge {
   StartVerdict verdict_;
   bool checked_database_ = false;
   bool in_use_ = false;
+  bool is_set_aside_ = false;
 };
 
 }  // namespace

@@ -16,7 +16,7 @@ namespace etcdpp::inspect {
 /// may also fail for its flags, or because the etcd that wrote the files is too old.
 struct StartVerdict {
   enum class Start : std::uint8_t {
-    kUnknown,  ///< The path is not a whole data directory, or cannot be read.
+    kUnknown,  ///< The path is not a whole data directory, was set aside, or cannot be read.
     kRunning,  ///< A member runs on it. Files that change are not checked.
     kGoesOn,
     kRepairs,  ///< with the default of --self-repair
@@ -34,12 +34,16 @@ struct StartVerdict {
   bool database_damaged = false;
   /// Synced records of the log are broken or missing.
   bool log_damaged = false;
+  /// The member is under a floor, so the files have only a part of its data.
+  bool refilling = false;
   /// The verdict in a few words. It is empty for a log without its directory.
   std::string headline{};
   /// There are none if all is well.
   std::vector<Remark> remarks{};
 
-  bool is_bad() const { return database_damaged || log_damaged || start == Start::kRefuses; }
+  bool is_bad() const {
+    return database_damaged || log_damaged || start == Start::kRepairs || start == Start::kRefuses;
+  }
   /// Lines for standard error that are safe for a terminal, without the last line feed. It is empty if all is well.
   std::string warning(const std::string& path) const;
 };
