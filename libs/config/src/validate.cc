@@ -170,6 +170,9 @@ base::Result<> validate(const Config& config, const Given& given) {
   if (config.feature_gates.lease_checkpoint_persist && !config.feature_gates.lease_checkpoint) {
     return refuse_config("enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint");
   }
+  if (config.wal_archive.starts_with("s3://")) {
+    return refuse_config("--wal-archive is " + quoted(config.wal_archive) + ", but must be a directory; `etcdppctl snapshot save` can write to a bucket");
+  }
   if (const std::string& held = config.hold_cluster_version; !held.empty() && held != "3.5" && held != "3.6" && held != "3.7") {
     return refuse_config("--hold-cluster-version is " + quoted(held) + ", but must be 3.5, 3.6 or 3.7: the version of the etcd to which you may want to return");
   }
