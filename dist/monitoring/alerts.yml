@@ -166,6 +166,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has dropped lines of its audit log."
           description: "The file of --audit-log is slow or cannot be written. Its lines with `dropped` show the gaps."
+      - alert: EtcdppScrubFoundDamage
+        expr: etcdpp_scrub_damaged{job=~".*etcd.*"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The scrub has found damage in the files of {{ $labels.instance }}."
+          description: "Do not restart the member. Its log names the file, and says whether it can repair itself. Save a snapshot, and check the disk."
+      - alert: EtcdppScrubOverdue
+        expr: etcdpp_scrub_age_seconds{job=~".*etcd.*"} > 3 * etcdpp_scrub_interval_seconds{job=~".*etcd.*"}
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not finished a scrub for {{ $value | humanizeDuration }}."
+          description: "Damage may go unnoticed. The member's log says why the scrub cannot go on."
       - alert: EtcdppSlowDisk
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd.*"}[5m])) > 0.01
         for: 30m

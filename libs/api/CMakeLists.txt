@@ -17,7 +17,7 @@ etcdpp_add_library(api
     src/audit/auditor.cc src/audit/witnessed_call.cc
     src/concurrency/concurrency_service.cc src/concurrency/contender.cc src/concurrency/errand.cc
     src/concurrency/observer.cc src/call/detour.cc
-    src/call/guard_metrics.cc src/concurrency/withdrawal.cc
+    src/call/guard_metrics.cc src/concurrency/withdrawal.cc src/maintenance/repair_service.cc
   DEPS etcdpp::audit etcdpp::base etcdpp::config etcdpp::raft etcdpp::proto etcdpp::backend etcdpp::mvcc etcdpp::exchange
     etcdpp::lease etcdpp::net etcdpp::metrics etcdpp::query etcdpp::state etcdpp::member etcdpp::member_tls
     etcdpp::peering etcdpp::auth etcdpp::credentials etcdpp::messages

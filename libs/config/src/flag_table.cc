@@ -223,6 +223,8 @@ constexpr Flag kFlags[] = {
      "Number of sampled calls per million. Calls that belong to a trace of their client follow its decision."},
     {Group::kFeatures, "corrupt-check-time", [](Config& c) -> Field { return &c.corrupt_check_time; }, "",
      "Time between two comparisons of the members' hashes; 0 turns them off."},
+    {Group::kFeatures, "scrub-interval", [](Config& c) -> Field { return &c.scrub_interval; }, "",
+     "Time between two scrubs, which read database and log in the background to find damage; 0 turns them off. (Not a flag of etcd.)"},
     {Group::kFeatures, "compact-hash-check-time", [](Config& c) -> Field { return &c.compact_hash_check_time; }, "",
      "Time between two comparisons of compaction hashes by the leader."},
     {Group::kFeatures, "compaction-batch-limit", [](Config& c) -> Field { return &c.compaction_batch_limit; }, "1000",

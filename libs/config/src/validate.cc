@@ -180,6 +180,7 @@ base::Result<> validate(const Config& config, const Given& given) {
     return refuse_config("--self-repair is " + quoted(mode) + ", but must be off, refill or replace");
   }
   if (config.self_repair_interval < base::Duration::zero()) return refuse_config("--self-repair-interval must not be negative");
+  if (config.scrub_interval < base::Duration::zero()) return refuse_config("--scrub-interval must not be negative");
   if (const auto rate = config.distributed_tracing_sampling_rate; config.enable_distributed_tracing && (rate < 0 || rate > 1'000'000)) {
     return refuse_config(std::string("distributed tracing configurition is not valid: (tracing sampling rate must be ") + (rate < 0 ? "positive)" : "less than 1000000)"));
   }

@@ -58,6 +58,12 @@ Connections MemberChanges::connections() const {
           }};
 }
 
+std::int64_t MemberChanges::max_learners() const {
+  // A member of etcd 3.5 would refuse a second learner when it applies the entry, now or after the way back.
+  const bool one_learner = Version::parse(cluster_.facts()->membership.cluster_version()) == kEtcd35;
+  return one_learner ? std::min<std::int64_t>(1, basics_.config.max_learners) : basics_.config.max_learners;
+}
+
 void MemberChanges::propose(raft::ConfChange change, net::Executor& home, Done<void> done) const {
   cluster_.proposer().propose_conf_change(
       std::move(change),
@@ -80,10 +86,7 @@ void MemberChanges::add(std::vector<std::string> peer_urls, bool learner, net::E
   raft::ConfChange change;
   change.type = learner ? raft::ConfChangeType::kAddLearnerNode : raft::ConfChangeType::kAddNode;
   change.node_id = member.id;
-  // A member of etcd 3.5 would refuse a second learner when it applies this entry, now or after the way back.
-  const bool one_learner = Version::parse(cluster_.facts()->membership.cluster_version()) == kEtcd35;
-  const std::int64_t most = one_learner ? std::min<std::int64_t>(1, basics_.config.max_learners) : basics_.config.max_learners;
-  change.context = addition_json(member, static_cast<std::size_t>(most));
+  change.context = addition_json(member, static_cast<std::size_t>(max_learners()));
   propose(std::move(change), home, [member, done = std::move(done)](const base::Result<>& applied) mutable {
     done(applied ? base::Result<MemberRecord>(std::move(member)) : applied.error());
   });

@@ -10,6 +10,7 @@
 #include <etcdpp/member_tls/ports.h>
 #include <etcdpp/net/clean_path.h>
 #include <etcdpp/peering/room_news.h>
+#include <etcdpp/raft/errc.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/transport/errc.h>
 
@@ -128,6 +129,36 @@ void PeerNetwork::guard_origin() {
       .logger = logger_,
       .ask = [this](raft::NodeId id, net::OutgoingRequest request, Done<PeerAnswer> done) { ask(id, std::move(request), config_.request_timeout(), std::move(done)); },
       .send = [this](raft::Message message) { transport_->send({std::move(message)}); }});
+}
+
+void PeerNetwork::guard_against_rollback(Member& member, bool existed) {
+  std::optional<RollbackGuard::Start> start;
+  // A refill and a truncation lose entries on purpose.
+  if (config_.self_repair == "replace" && !member.state().refilling && !config_.force_truncate_wal) {
+    const raft::RawNode& raft = member.raft_loop().raft();
+    const auto [term, index] = raft.last_entry();
+    start = {.term = std::max(raft.term(), term), .last_index = index, .founded_now = !existed && index != 0};
+  }
+  rollback_guard_.emplace(start, http_, RollbackGuard::Ports{
+      .member = member.state(),
+      .ask_others =
+          [this](const net::OutgoingRequest& request, std::move_only_function<void(PeerAnswers)> then) {
+            // The member may not have applied the entries that add the others yet.
+            std::vector<raft::NodeId> others;
+            {
+              const std::lock_guard lock(mutex_);
+              for (const auto& [id, urls] : urls_) others.push_back(id);
+            }
+            ask_all(others, request, config_.election_timeout, std::move(then));
+          },
+      .release =
+          [this](raft::Message message) {
+            if (receive(std::move(message))) end_of_batch();
+          },
+      .on_rollback =
+          [&member](const std::string& evidence) {
+            member.failure().report("the data directory of this member was emptied, or is an old copy", base::Error(raft::Errc::kLostEntries, evidence));
+          }});
 }
 
 void PeerNetwork::stop() {
@@ -276,6 +307,7 @@ void PeerNetwork::versions(std::vector<raft::NodeId> members, Done<MemberVersion
 
 base::Result<> PeerNetwork::receive(raft::Message message) {
   if (message.term > member_->state().term + kLargestTermJump) return base::Error(transport::Errc::kMalformed);
+  if (rollback_guard_ && !rollback_guard_->admit(message)) return {};
   if (!member_->receive(origin_guard_->admit(std::move(message)))) return base::Error(transport::Errc::kOverloaded);
   return {};
 }
@@ -290,6 +322,7 @@ void PeerNetwork::removed_from_cluster() {
 void PeerNetwork::snapshot_sent(raft::NodeId to, raft::Index index, bool taken) { member_->snapshot_sent(to, taken, index); }
 
 base::Result<std::unique_ptr<transport::IncomingSnapshot>> PeerNetwork::begin_snapshot(raft::Message message, transport::DatabaseForm form) {
+  if (rollback_guard_ && !rollback_guard_->is_open()) return base::Error(transport::Errc::kOverloaded);
   ETCDPP_TRY(origin_guard_->admit_snapshot(message.from, message.snapshot->metadata.index));
   if (member_->wal_loop().room() == Room::kNone) return base::Error(Errc::kDiskFull);
   ETCDPP_ASSIGN(auto received, member_->snapshot_installer().begin(member_->state().cluster_id, message.snapshot->metadata, form));

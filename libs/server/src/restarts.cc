@@ -20,13 +20,13 @@ constexpr std::array<std::pair<FindingKind, std::string_view>, 4> kFindingPrefix
     {FindingKind::kRolledBack, "rolled back: "},
 }};
 
+}  // namespace
+
 std::string encode_finding(const repair::Finding& finding) {
   for (const auto& [kind, prefix] : kFindingPrefixes)
     if (kind == finding.kind) return std::string(prefix) + finding.what;
   return {};
 }
-
-}  // namespace
 
 std::function<void(const base::Error&)> restart_or_fail(const Server::Options& options) {
   return [mode = options.config.self_repair, restart = options.on_restart,

@@ -17,7 +17,8 @@ std::function<void(const base::Error&)> restart_or_fail(const Server::Options& o
 /// For RepairWatch::Ports::restart.
 std::function<void(const repair::Finding&)> restart_in_order(const Server::Options& options);
 
-/// Reads Server::Options::finding.
+/// These write and read Server::Options::finding.
+std::string encode_finding(const repair::Finding& finding);
 std::optional<repair::Finding> decode_finding(std::string_view text);
 
 }  // namespace etcdpp::server

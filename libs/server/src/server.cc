@@ -23,11 +23,13 @@
 #include <etcdpp/api/lease/lease_service.h>
 #include <etcdpp/api/maintenance/health_service.h>
 #include <etcdpp/api/maintenance/maintenance_service.h>
+#include <etcdpp/api/maintenance/repair_service.h>
 #include <etcdpp/api/watch/watch_service.h>
 #include <etcdpp/base/processors.h>
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/config/write_advice.h>
+#include <etcdpp/datadir/retired_files.h>
 #include <etcdpp/datadir/self_repair.h>
 #include <etcdpp/gateway/gateway.h>
 #include <etcdpp/member/member.h>
@@ -42,10 +44,12 @@
 #include <etcdpp/peering/initial_check.h>
 #include <etcdpp/peering/join/discovery.h>
 #include <etcdpp/peering/join/joining.h>
+#include <etcdpp/peering/join/new_id.h>
 #include <etcdpp/peering/member_changes.h>
 #include <etcdpp/peering/peer_endpoints.h>
 #include <etcdpp/peering/peer_network.h>
 #include <etcdpp/peering/repair_watch.h>
+#include <etcdpp/peering/replacements.h>
 #include <etcdpp/peering/sound_member.h>
 #include <etcdpp/state/divergence.h>
 #include <etcdpp/state/errc.h>
@@ -55,6 +59,7 @@
 #include "memory_lock.h"
 #include "restarts.h"
 #include "root_reset/root_reset.h"
+#include "scrub_thread.h"
 #include "start_advice.h"
 #include "threads.h"
 
@@ -130,9 +135,11 @@ class Server::Running {
   base::Result<> open_audit_log(const base::Clock& clock);
   base::Result<> bind_listeners();
   base::Result<> open_member(Options& options, bool is_new);
-  /// Opens the member. If its files are damaged, it repairs them first.
+  /// Opens the member. If its files are damaged, it repairs them first. If it needs a new id, it stays null.
   base::Result<> open_or_repair(const Options& options, const Member::Options& member);
   void add_services(std::uint64_t seed);
+  /// Adds what finds damage, rollbacks and differences, and what acts on them.
+  void add_repairs(base::Env& env, bool existed);
   /// The data of this member are wrong. Its clients shall go on elsewhere.
   void turn_away(base::Env& env);
   /// The same after a start, if the data were found wrong before.
@@ -174,6 +181,9 @@ class Server::Running {
   std::unique_ptr<GrpcMetrics> grpc_metrics_;
   std::unique_ptr<MetricsPage> metrics_page_;
   std::unique_ptr<Archiver> archiver_;  // null without --wal-archive
+  std::optional<Replacements> replacements_;     // empty without a network
+  std::optional<RepairService> repair_service_;  // the same
+  std::optional<ScrubThread> scrub_;             // empty if --scrub-interval is 0
   std::unique_ptr<Threads> threads_;
   std::optional<RootReset> root_reset_;
   std::mutex listeners_mutex_;  // guards listeners_ after the start
@@ -211,7 +221,9 @@ base::Result<> Server::Running::bind_listeners() {
 base::Result<> Server::Running::start(Options options) {
   on_serving_ = std::move(options.on_serving);
   logger_.info("configuring client listeners", {{"listen-client-urls", config::url_texts(config_.listen_client_urls)}});
-  const bool existed = has_member(config_, options.env);
+  const std::optional<repair::Finding> retired = find_retired_files(config_, options.env);
+  if (retired) options.finding = encode_finding(*retired);
+  bool existed = retired || has_member(config_, options.env);
   config::log_settings(config_, existed, logger_);
   check_permissions(config_.effective_data_dir(), logger_);
   ETCDPP_ASSIGN(keyring_, step("failed to create token provider", Keyring::open(config_, options.env, options.clock, logger_)));
@@ -225,11 +237,20 @@ base::Result<> Server::Running::start(Options options) {
   base::Env& env = options.env;
   if (!existed && options.on_waiting) options.on_waiting("the other members of the cluster");
   ETCDPP_TRY(open_member(options, !existed));
+  if (!member_) {
+    // Its files were set aside, and it begins again with an empty directory.
+    existed = false;
+    network_.reset();
+    if (options.on_waiting) options.on_waiting("a new id");
+    ETCDPP_TRY(open_member(options, true));
+  }
+  ETCDPP_ASSERT(member_ != nullptr, "a new directory has nothing to set aside");
   ETCDPP_TRY(recall_divergence(env, existed));
   if (config_.feature_gates.initial_corrupt_check && existed && network_ && !member_->state().refilling) ETCDPP_TRY(compare_with_others(*member_, tls_.peers));
   repairs_.emplace(RepairWatch::Ports{*member_, env, tls_.peers, restart_in_order(options), [this] { return network_ ? network_->most_received_bytes() : 0; }});
   if (network_) repairs_->add_endpoint(network_->http());
   add_services(seed);
+  add_repairs(env, existed);
   if (!config_.wal_archive.empty()) archiver_ = std::make_unique<Archiver>(member_->basics(), member_->cluster(), member_->storage(), env);
   threads_ = std::make_unique<Threads>(*member_, io_, core_, *watch_, readers_, archiver_.get(), [this, &env] { renew_self_signed(config_, env, logger_); });
   if (on_peer_port) on_peer_port({*member_, [this] { threads_->core().wake(); }});
@@ -242,6 +263,7 @@ base::Result<> Server::Running::start(Options options) {
   for (const auto& listener : listeners_) listener->start_for(early);
   threads_->start();
   repairs_->start();
+  if (scrub_) ETCDPP_TRY(scrub_->start());
   maintenance_->defragment_at_start();
   root_reset_.emplace(member_->basics(), member_->cluster(), member_->storage(), io_[0], audit_log_.get(), keyring_->bcrypt_cost());
   for (const auto& listener : monitoring_listeners_) {
@@ -255,6 +277,7 @@ base::Result<> Server::Running::start(Options options) {
 
 base::Result<> Server::Running::open_member(Options& options, bool is_new) {
   std::optional<Joining> joining;
+  if (is_new) options.finding.clear();
   const config::Discovery& discovery = config_.discovery;
   if (is_new && (!discovery.endpoints.empty() || !discovery.srv.empty())) {
     ETCDPP_ASSIGN(DiscoveredCluster found,
@@ -268,7 +291,10 @@ base::Result<> Server::Running::open_member(Options& options, bool is_new) {
     ETCDPP_ASSIGN(tls_.peers, step("listener failed", load_peer_tls(config, is_new && !discovery.srv.empty(), options.env, logger_)));
     network_ = std::make_unique<PeerNetwork>(config_, tls_.peers, core_, options.clock, logger_);
     // Members that start together ask each other. At a port that is bound and not served yet, they would wait in vain.
-    if (is_new) {
+    if (is_new && may_ask_for_new_id(config, options.env)) {
+      ETCDPP_ASSIGN(joining, ask_for_new_id(config, options.env, tls_.peers, options.clock, logger_));
+    }
+    if (is_new && !joining) {
       ETCDPP_ASSIGN(joining, step("discovery failed", ask_cluster(config, tls_.peers, options.clock, logger_)));
     }
     ETCDPP_TRY(step("listener failed", network_->bind()));
@@ -285,7 +311,7 @@ base::Result<> Server::Running::open_member(Options& options, bool is_new) {
       .on_failure = restart_or_fail(options),
       .wake_core = [this] { if (threads_) threads_->core().wake(); },
       .on_ready = [this] { serve(); },
-      .on_removed = std::move(options.on_removed),
+      .on_removed = options.on_removed,
       .event_log = {.history_bytes = kWatchHistoryBytes},
       .run_slowly = [this](std::move_only_function<void()> what) { static_cast<void>(readers_.run(std::move(what))); },
       .threads = true,
@@ -298,7 +324,7 @@ base::Result<> Server::Running::open_member(Options& options, bool is_new) {
           },
   };
   ETCDPP_TRY(open_or_repair(options, member));
-  if (network_) {
+  if (member_ && network_) {
     std::vector<MemberRecord> others = member_->promised_members();
     std::erase_if(others, [this](const MemberRecord& other) { return other.id == member_->state().member_id || other.peer_urls.empty(); });
     network_->add_members(others);
@@ -308,11 +334,16 @@ base::Result<> Server::Running::open_member(Options& options, bool is_new) {
 
 base::Result<> Server::Running::open_or_repair(const Options& options, const Member::Options& member) {
   const RepairOptions repairing{member.config, options.env, options.clock, logger_};
+  bool retired = false;
   const auto follow = [&](RepairPlan plan) -> base::Result<> {
     switch (plan.decision.action) {
       case repair::Action::kNone:
-      case repair::Action::kRefuse:
-      case repair::Action::kNewId: return plan.refusal;
+      case repair::Action::kRefuse: return plan.refusal;
+      case repair::Action::kNewId:
+        if (!network_ || member.joining) return plan.refusal;
+        ETCDPP_TRY(retire_id(options.env, member.config, plan.promises.cluster_id, plan.promises.member_id));
+        retired = true;
+        break;
       case repair::Action::kReplay:
       case repair::Action::kRewriteLog: break;
       case repair::Action::kRefill:
@@ -331,7 +362,7 @@ base::Result<> Server::Running::open_or_repair(const Options& options, const Mem
       ETCDPP_TRY(follow(std::move(plan)));
   }
   // A repair from the member's own files may reveal more damage.
-  for (std::size_t repairs = 0;; ++repairs) {
+  for (std::size_t repairs = 0; !retired; ++repairs) {
     auto opened = Member::open(member);
     if (opened) {
       member_ = std::move(*opened);
@@ -340,6 +371,24 @@ base::Result<> Server::Running::open_or_repair(const Options& options, const Mem
     if (repairs == repair::kMethods.size()) return opened.error();
     ETCDPP_TRY(follow(plan_repair(repairing, opened.error())));
   }
+  return {};
+}
+
+void Server::Running::add_repairs(base::Env& env, bool existed) {
+  using Kind = repair::Finding::Kind;
+  if (config_.scrub_interval > base::Duration{}) {
+    scrub_.emplace(*member_, env, [this](scrub::Part part, const base::Error& damage) {
+      const auto reported = repairs_->report({part == scrub::Part::kLog ? Kind::kLog : Kind::kDatabase, damage.message()});
+      if (!reported) logger_.error("this member runs on with damaged files; save a snapshot now", {{"error", reported.error().message()}});
+    });
+    metrics_page_->add([this](Families& families) { scrub_->collect(families); });
+  }
+  if (!network_) return;
+  replacements_.emplace(member_->basics(), member_->cluster(), env, *network_, core_[0], *changes_);
+  metrics_page_->add([this](Families& families) {
+    families.gauge("etcdpp_replacement_in_progress", "1 while this member, under a new id, waits for its promotion.", replacements_->in_progress());
+  });
+  network_->guard_against_rollback(*member_, existed);
 }
 
 void Server::Running::add_services(std::uint64_t seed) {
@@ -372,6 +421,11 @@ void Server::Running::add_services(std::uint64_t seed) {
   maintenance_->add_methods();
   concurrency_->add_methods();
   health_.add_methods(*gate_);
+  if (network_) {
+    repair_service_.emplace(basics, cluster, *gate_, *hasher_, *network_,
+                            [this](std::string evidence) { return repairs_->report({repair::Finding::Kind::kRequested, std::move(evidence)}); });
+    repair_service_->add_methods();
+  }
   grpc_metrics_ = std::make_unique<GrpcMetrics>(grpc_, io_.size());
   // As in etcd, every unary call is logged at level debug.
   grpc_metrics_->slow_after = logger_.enabled(base::LogLevel::kDebug) ? base::Duration(-1) : config_.warning_unary_request_duration;
@@ -444,6 +498,7 @@ void Server::Running::serve() {
 void Server::Running::stop() {
   if (stopped_.exchange(true)) return;
   logger_.info("closing etcd server", {{"name", config_.name}, {"data-dir", config_.effective_data_dir()}});
+  if (scrub_) scrub_->stop();
   if (repairs_) repairs_->stop();
   hand_over();
   std::vector<std::unique_ptr<net::Listener>> listeners;

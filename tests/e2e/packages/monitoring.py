@@ -93,6 +93,8 @@ CASES = {
     ),
     "ClocksDiffer": (10, {'etcdpp_peer_clock_difference_seconds{To="2"}': turns(0.9, -2)}),
     "AuditLinesDropped": (0, {"etcdpp_audit_dropped_lines_total": turns(0, 1)}),
+    "ScrubFoundDamage": (0, {"etcdpp_scrub_damaged": turns(0, 1)}),
+    "ScrubOverdue": (120, {"etcdpp_scrub_age_seconds": turns(290, 310), "etcdpp_scrub_interval_seconds": "100x240"}),
     "SlowDisk": (
         35,
         {

@@ -35,6 +35,8 @@ const Command* child_named(const Command& parent, std::string_view name) {
   // What etcdctl understands must not become ambiguous.
   const auto only_here = [](const Command* command) { return command->only_here; };
   if (!std::ranges::all_of(begun, only_here)) std::erase_if(begun, only_here);
+  // `member rep` has meant `member replace` before there was `member repair`.
+  if (begun.size() > 1) std::erase_if(begun, [](const Command* command) { return std::string_view(command->name) == "repair"; });
   return begun.size() == 1 && !name.empty() ? begun.front() : nullptr;
 }
 

@@ -70,6 +70,7 @@ std::string MetricsPage::text() const {
   collect_guards(families);
   collect_repairs(cluster_.state(), network_ ? network_->most_received_bytes() : 0, families);
   collect_process(families);
+  for (const auto& collect : others_) collect(families);
   for (const std::string_view name : kZeroCounters) families.counter(name, "Always 0 in this server.", 0);
   for (const std::string_view name : kZeroGauges) families.gauge(name, "Always 0 in this server.", 0);
   return std::move(families).text();

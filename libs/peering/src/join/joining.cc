@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <nlohmann/json.hpp>
 
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/config/identity.h>
@@ -19,6 +18,7 @@
 #include "late_names.h"
 #include "peer_versions.h"
 #include "questions.h"
+#include "running_cluster.h"
 
 namespace etcdpp::server {
 
@@ -28,63 +28,6 @@ constexpr base::Duration kJoinPatience = std::chrono::seconds(10);
 constexpr base::Duration kFirstStartPatience = std::chrono::seconds(1);
 /// The oldest version of a cluster that can have members of this version.
 constexpr Version kOldestCluster{3, 0};
-
-/// What the cluster says about itself.
-struct RunningCluster {
-  std::uint64_t id = 0;
-  std::vector<MemberRecord> members;
-  std::string told_by{};  ///< a peer URL
-};
-
-/// Empty if this is no list of members.
-std::optional<RunningCluster> read_members(const PeerAnswer& answer) {
-  const std::string id = answer.header("X-Etcd-Cluster-ID");
-  // dump() recurses, so values that are nested deeper than those of a member are left out.
-  const auto list = nlohmann::json::parse(answer.body, [](int depth, auto, auto&) { return depth < 8; }, false);
-  if (answer.status != 200 || id.empty() || id.size() > 16 || id.find_first_not_of("0123456789abcdef") != id.npos || !list.is_array() || list.empty())
-    return std::nullopt;
-  RunningCluster cluster{std::stoull(id, nullptr, 16), {}};
-  for (const auto& item : list) {
-    auto member = parse_member_json(item.dump());
-    if (!member) return std::nullopt;
-    cluster.members.push_back(std::move(member->member));
-  }
-  return cluster;
-}
-
-/// The first member that answers tells about all. Another cluster may have the address of a member that is down, so a list that
-/// `fits` is preferred.
-template <typename Fits>
-std::optional<RunningCluster> find_cluster(Questions& questions, const std::vector<std::string>& urls, base::Duration patience, const Fits& fits) {
-  std::optional<RunningCluster> first;
-  for (const std::string& url : urls) {
-    const auto answer = questions.get({url}, "/members", patience);
-    if (!answer) continue;
-    auto cluster = read_members(*answer);
-    if (cluster) cluster->told_by = url;
-    if (cluster && fits(*cluster)) return cluster;
-    if (!first) first = std::move(cluster);
-  }
-  return first;
-}
-
-/// With an address instead of a name, if there is one.
-std::string resolved(const std::string& text, const config::Resolver& resolve) {
-  auto url = config::parse_url(text);
-  if (!url || url->unix_socket()) return text;
-  if (auto host = resolve(url->host)) url->host = *std::move(host);
-  return url->text();
-}
-
-bool same_urls(std::vector<std::string> a, std::vector<std::string> b, const config::Resolver& resolve = config::address_of) {
-  for (auto* urls : {&a, &b}) std::ranges::sort(*urls);
-  if (a == b) return true;
-  for (auto* urls : {&a, &b}) {
-    for (std::string& url : *urls) url = resolved(url, resolve);
-    std::ranges::sort(*urls);
-  }
-  return a == b;
-}
 
 /// Finds this member among those of the cluster. Both lists must describe the same members.
 base::Result<MemberRecord> find_self(const config::Config& config, const config::InitialCluster& flags, const RunningCluster& cluster, const config::Resolver& resolve) {
@@ -181,12 +124,6 @@ base::Result<> check_not_added(const config::Config& config, const RunningCluste
   return {};
 }
 
-Joining join(RunningCluster cluster, std::uint64_t self, base::Logger& logger) {
-  logger.info("joining a running cluster", {{"local-member-id", base::hex(self)}, {"cluster-id", base::hex(cluster.id)}, {"members", cluster.members.size()}});
-  std::erase_if(cluster.members, [self](const MemberRecord& member) { return member.id == self; });
-  return {self, cluster.id, std::move(cluster.members)};
-}
-
 }  // namespace
 
 base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, std::shared_ptr<net::Tls> tls, const base::Clock& clock, base::Logger& logger) {
@@ -217,7 +154,7 @@ base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, s
     if (cluster->id != identity.cluster_id || self == identity.members.end()) return std::nullopt;
     ETCDPP_TRY(check_first_versions(questions, *cluster, self->id));
     // With an empty log, this member can take the database also from a leader that needs it for its majority.
-    if (was_just_restored(questions, *cluster)) return join(*std::move(cluster), self->id, logger);
+    if (was_just_restored(questions, *cluster)) return join_as(self->id, *std::move(cluster), logger);
     return std::nullopt;
   }
   if (!cluster)
@@ -232,7 +169,7 @@ base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, s
                                                       "`etcdppctl member replace {0:x}`", self.id, self.name));
   ETCDPP_TRY(may_start(std::ranges::count_if(cluster->members, &MemberRecord::is_learner), config.max_learners));
   ETCDPP_TRY(check_versions(questions, *cluster, self.id));
-  return join(*std::move(cluster), self.id, logger);
+  return join_as(self.id, *std::move(cluster), logger);
 }
 
 }  // namespace etcdpp::server

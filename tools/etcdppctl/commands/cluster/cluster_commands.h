@@ -11,6 +11,7 @@ Command downgrade_commands();
 Command endpoint_commands();
 Command make_room_command();
 Command member_commands();
+Command member_repair_command();
 Command member_replace_command();
 Command move_leader_command();
 Command status_command();

@@ -1,10 +1,12 @@
 #include <algorithm>
 #include <cctype>
+#include <ostream>
 
 #include <etcdpp/config/url.h>
 
 #include "cluster_commands.h"
 #include "session/dry_run.h"
+#include "session/promotion.h"
 #include "session/session.h"
 #include "text/go_text.h"
 
@@ -48,6 +50,8 @@ std::string too_many(const std::vector<std::string>& arguments) {
 Outcome<> run_add(Session& session) {
   if (session.arguments().empty()) return fail(kBadArgs, "member name not provided");
   if (session.arguments().size() > 1) return fail(kBadArgs, too_many(session.arguments()));
+  const bool promotes = session.flags.boolean("promote");
+  if (promotes && !session.flags.boolean("learner")) return fail(kBadArgs, "--promote needs --learner");
   const auto urls = given_urls(session);
   if (!urls) return std::unexpected(urls.error());
   const auto client = session.client();
@@ -57,7 +61,14 @@ Outcome<> run_add(Session& session) {
   request.set_islearner(session.flags.boolean("learner"));
   auto response = (*client)->member_add(request, session.short_call());
   if (!response) return failed(response.error());
-  return session.printer->member_add({.name = session.arguments().front(), .peer_urls = session.flags.text("peer-urls"), .response = std::move(*response)});
+  const std::uint64_t id = response->member().id();
+  auto printed = session.printer->member_add({.name = session.arguments().front(), .peer_urls = session.flags.text("peer-urls"), .response = std::move(*response)});
+  if (!printed || !promotes) return printed;
+  session.io.out.flush();
+  session.io.err << "Start the learner with these settings. This command waits until it has caught up.\n" << std::flush;
+  const auto promoted = promote_when_ready(session, id);
+  if (!promoted) return std::unexpected(promoted.error());
+  return session.printer->member_promote(id, *promoted);
 }
 
 Outcome<> run_list(Session& session) {
@@ -136,13 +147,15 @@ Command member_commands() {
           .run = {},
           .children = {subcommand("add", "Adds a member, and shows the settings to start it with", "<name>",
                                   "$ etcdppctl member add m4 --peer-urls http://10.0.0.4:2380 --learner",
-                                  {urls, {"learner", 0, FlagKind::kBool, "false", "the member gets all data, but has no vote until it is promoted"}}, run_add),
+                                  {urls, {"learner", 0, FlagKind::kBool, "false", "the member gets all data, but has no vote until it is promoted"},
+                                   {"promote", 0, FlagKind::kBool, "false", "wait until the learner has started and caught up, and promote it"}}, run_add),
                        subcommand("list", "Lists the members with their ids and addresses", "", "$ etcdppctl member list -w table",
                                   {{"consistency", 0, FlagKind::kText, "l",
                                     "l: linearizable, the newest state of the cluster; s: serializable, the state of the member that answers"}},
                                   run_list),
                        subcommand("promote", "Gives a learner a vote, when it has almost all data", "<member id>",
                                   "$ etcdppctl member promote 8211f1d0f64f3269", {}, run_promote),
+                       member_repair_command(),
                        member_replace_command(),
                        subcommand("remove", "Removes a member for good", "<member id>", "$ etcdppctl member remove --dry-run 8211f1d0f64f3269\n$ etcdppctl member remove 8211f1d0f64f3269",
                                   {{"dry-run", 0, FlagKind::kBool, "false", kDryRunHelp}}, run_remove),

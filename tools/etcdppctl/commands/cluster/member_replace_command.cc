@@ -3,6 +3,7 @@
 #include <thread>
 
 #include "cluster_commands.h"
+#include "named_member.h"
 #include "session/cluster_survey.h"
 #include "session/printed_command.h"
 #include "session/session.h"
@@ -20,21 +21,6 @@ std::string urls_text(const pb::Member& member) {
   std::string text;
   for (const std::string& url : member.peerurls()) text += (text.empty() ? "" : ",") + url;
   return text;
-}
-
-Outcome<const MemberAnswer*> find_member(const ClusterReport& report, const std::string& wanted) {
-  const std::string see_list = "see `" + report.command().word("member").word("list").text() + "`";
-  const MemberAnswer* found = nullptr;
-  std::size_t namesakes = 0;
-  for (const MemberAnswer& answer : report.members) {
-    if (hex(answer.member.id()) == wanted) return &answer;
-    if (answer.member.name() != wanted) continue;
-    found = &answer;
-    ++namesakes;
-  }
-  if (namesakes > 1) return fail(kBadArgs, "several members have the name " + go_quote(wanted) + "; give the id instead (" + see_list + ")");
-  if (!found) return fail(kBadArgs, "the cluster has no member " + go_quote(wanted) + "; " + see_list);
-  return found;
 }
 
 /// Repeats a change of the members while the others have not been connected for long enough.

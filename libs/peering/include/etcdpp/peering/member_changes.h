@@ -33,8 +33,11 @@ class MemberChanges {
   /// `token` is that of the caller, if it has one. The leader judges it.
   void promote_at_leader(raft::NodeId id, std::string token, net::Executor& home, Done<void> done) const;
 
- private:
+  /// What the rules for changes need to know.
   Connections connections() const;
+  std::int64_t max_learners() const;
+
+ private:
   void promote_until(base::Instant deadline, raft::NodeId id, std::string token, net::Executor& home, Done<void> done) const;
   void promote_once(raft::NodeId id, std::string token, net::Executor& home, Done<void> done) const;
   void propose(raft::ConfChange change, net::Executor& home, Done<void> done) const;

@@ -24,6 +24,7 @@
 #include <etcdpp/peering/lease_batches.h>
 #include <etcdpp/peering/origin_guard.h>
 #include <etcdpp/peering/peer_client.h>
+#include <etcdpp/peering/rollback_guard.h>
 #include <etcdpp/peering/snapshot_transfers.h>
 #include <etcdpp/peering/state_watch.h>
 #include <etcdpp/transport/transport.h>
@@ -68,6 +69,8 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
     /// This member must not serve clients any more (StateWatch).
     std::function<void()> on_diverged;
   };
+  /// Call it before start(). A member checks its own directory only with --self-repair=replace, which can act on a finding.
+  void guard_against_rollback(Member& member, bool existed);
   /// Begins to talk. The events come in the thread of this network.
   void start(Member& member, const KeyHasher& hasher, Events events);
   void stop();
@@ -76,6 +79,10 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   void add_members(const std::vector<wal::MemberRecord>& members);
   /// Asks a member something over its peer port. `done` runs in the thread of this network.
   void ask(raft::NodeId id, net::OutgoingRequest request, base::Duration patience, Done<PeerAnswer> done);
+  /// The same for whoever answers at these peer URLs.
+  void ask_at(std::vector<std::string> urls, net::OutgoingRequest request, base::Duration patience, Done<PeerAnswer> done) {
+    client_.ask(std::move(urls), std::move(request), patience, std::move(done));
+  }
   /// The same for a message about leases, which is posted to this path.
   void ask_about_leases(raft::NodeId leader, std::string path, const google::protobuf::MessageLite& message, Done<PeerAnswer> done);
   /// Sends the same request to all other members. `then` gets the answers that came in time, in the thread of this network,
@@ -127,6 +134,7 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   Events events_;
   std::optional<transport::Transport> transport_;
   std::optional<OriginGuard> origin_guard_;
+  std::optional<RollbackGuard> rollback_guard_;
   std::optional<SnapshotTransfers> transfers_;
   std::optional<CoreAlarm> alarm_;
   std::optional<StateWatch> state_watch_;

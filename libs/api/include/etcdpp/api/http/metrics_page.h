@@ -1,6 +1,8 @@
 #pragma once
 
+#include <functional>
 #include <string>
+#include <vector>
 
 #include <etcdpp/api/call/client_versions.h>
 #include <etcdpp/api/call/grpc_metrics.h>
@@ -25,6 +27,8 @@ class MetricsPage {
               const ClientVersions& versions, const PeerNetwork* network, const MemberTls& tls, const audit::Log* audit_log)
       : basics_(basics), cluster_(cluster), storage_(storage), watch_(watch), grpc_(grpc), versions_(versions), network_(network), tls_(tls), audit_log_(audit_log) {}
 
+  /// Adds the families of a part that only the owner knows. Call it before the page is served.
+  void add(std::function<void(Families&)> collect) { others_.push_back(std::move(collect)); }
   std::string text() const;
 
  private:
@@ -43,6 +47,7 @@ class MetricsPage {
   const PeerNetwork* const network_;  // null if there is none
   const MemberTls& tls_;
   const audit::Log* const audit_log_;  // null if there is none
+  std::vector<std::function<void(Families&)>> others_;
 };
 
 }  // namespace etcdpp::server

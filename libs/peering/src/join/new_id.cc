@@ -1,0 +1,212 @@
+#include <etcdpp/peering/join/new_id.h>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <mutex>
+#include <set>
+#include <thread>
+#include <utility>
+
+#include <etcdpp/base/bytes.h>
+#include <etcdpp/base/guarded.h>
+#include <etcdpp/config/identity.h>
+#include <etcdpp/config/source_address.h>
+#include <etcdpp/member_tls/ports.h>
+#include <etcdpp/net/listener.h>
+#include <etcdpp/peering/replacements.h>
+#include <etcdpp/state/errc.h>
+#include <etcdpp/state/replacement.h>
+
+#include "running_cluster.h"
+
+namespace etcdpp::server {
+
+namespace {
+
+constexpr base::Duration kListPatience = std::chrono::seconds(2);
+constexpr base::Duration kWishPause = std::chrono::milliseconds(250);
+
+/// The peer port of a member that has no id. It answers nothing but the question for its wish.
+class WishPort {
+ public:
+  explicit WishPort(const base::Clock& clock) : thread_(1, clock, "wish") {
+    http_.handle(kWishPath, [this](net::HttpExchangePtr exchange) {
+      const std::lock_guard lock(mutex_);
+      exchange->respond(net::HttpResponse::json(200, wish_));
+    });
+    thread_.start();
+  }
+  WishPort(const WishPort&) = delete;
+  WishPort& operator=(const WishPort&) = delete;
+  ~WishPort() {
+    listeners_.clear();
+    thread_.stop();
+  }
+
+  base::Result<> open(const config::Config& config, const std::shared_ptr<net::Tls>& tls, base::Logger& logger) {
+    for (const Port& port : ports_of(config.listen_peer_urls, tls, !config.peer_tls.skip_client_san_verification)) {
+      ETCDPP_ASSIGN(auto listener,
+                    net::Listener::open(port.url, thread_, {nullptr, &http_}, {}, logger, port.security));
+      listener->start();
+      listeners_.push_back(std::move(listener));
+    }
+    return {};
+  }
+  void tell(const ReplacementWish& wish) {
+    const std::lock_guard lock(mutex_);
+    wish_ = encode_wish(wish);
+  }
+
+ private:
+  std::mutex mutex_;
+  std::string wish_ ETCDPP_GUARDED_BY(mutex_);
+  net::HttpServer http_;
+  net::IoThreads thread_;
+  std::vector<std::unique_ptr<net::Listener>> listeners_;
+};
+
+class NewId {
+ public:
+  NewId(const config::Config& config, base::Env& env, const std::shared_ptr<net::Tls>& tls, const base::Clock& clock,
+        base::Logger& logger)
+      : config_(config),
+        env_(env),
+        tls_(tls),
+        logger_(logger),
+        questions_(clock, tls, config::peer_source_address(config)),
+        port_(clock),
+        wish_(read_wish(env, config).value_or(ReplacementWish{})) {}
+
+  base::Result<std::optional<Joining>> get() {
+    ETCDPP_TRY(read_flags());
+    std::optional<RunningCluster> cluster = ask_members();
+    if (!cluster && wish_.old_id == raft::kNone) return std::nullopt;
+    ETCDPP_TRY(port_.open(config_, tls_, logger_));
+    for (;; cluster = ask_members()) {
+      if (cluster) {
+        ETCDPP_TRY(renew_wish(*cluster));
+        if (const MemberRecord* const next = successor_in(*cluster)) return join_as(next->id, *cluster, logger_);
+        if (wish_.peer_urls.empty())
+          return base::Error(Errc::kRemovedMember,
+                             "to add this machine again, run `etcdppctl member add`, and start it again");
+        ETCDPP_TRY(ask_leader(*cluster));
+      } else {
+        wait_because("no other member of its cluster answers");
+      }
+      std::this_thread::sleep_for(kWishPause);
+    }
+  }
+
+ private:
+  base::Result<> read_flags() {
+    ETCDPP_ASSIGN(const config::InitialCluster flags, config_.members());
+    for (const auto& [name, urls] : flags) {
+      const std::vector<std::string> texts = config::url_texts(urls);
+      if (name != config_.name) others_.insert(texts.begin(), texts.end());
+    }
+    if (config_.initial_cluster_state == "existing") return {};
+    ETCDPP_ASSIGN(const auto identity, config::bootstrap_identity(flags, config_.initial_cluster_token));
+    founded_cluster_ = identity.cluster_id;
+    return {};
+  }
+
+  bool has_own_urls(const MemberRecord& member) const {
+    if (!wish_.peer_urls.empty()) return std::ranges::is_permutation(member.peer_urls, wish_.peer_urls);
+    return same_urls(member.peer_urls, config::url_texts(config_.initial_advertise_peer_urls));
+  }
+
+  /// The member that this one was, according to the cluster.
+  const MemberRecord* former_self_in(const RunningCluster& cluster) const {
+    const auto found = std::ranges::find_if(cluster.members, [&](const MemberRecord& member) {
+      return member.id == wish_.old_id ||
+             (!member.client_urls.empty() && member.name == config_.name && has_own_urls(member));
+    });
+    return found == cluster.members.end() ? nullptr : &*found;
+  }
+
+  const MemberRecord* successor_in(const RunningCluster& cluster) const {
+    const auto found = std::ranges::find_if(cluster.members, [this](const MemberRecord& member) {
+      return member.id != wish_.old_id && !member.started() && has_own_urls(member);
+    });
+    return found == cluster.members.end() ? nullptr : &*found;
+  }
+
+  std::optional<RunningCluster> ask_members() {
+    const auto is_own = [this](const RunningCluster& cluster) {
+      if (wish_.old_id != raft::kNone) return cluster.id == wish_.cluster_id;
+      // With another token, the operator wants a new cluster.
+      return cluster.id == founded_cluster_.value_or(cluster.id) && former_self_in(cluster) != nullptr;
+    };
+    // The leader's list comes first, because that of a member which is cut off may be old.
+    std::vector<std::string> urls = leader_urls_;
+    urls.insert(urls.end(), others_.begin(), others_.end());
+    auto cluster = find_cluster(questions_, urls, kListPatience, is_own);
+    return cluster && is_own(*cluster) ? cluster : std::nullopt;
+  }
+
+  base::Result<> renew_wish(const RunningCluster& cluster) {
+    if (const MemberRecord* const self = former_self_in(cluster)) {
+      // A founder has had a vote, even if it was emptied again while it was a learner.
+      const ReplacementWish renewed{.cluster_id = cluster.id,
+                                    .old_id = self->id,
+                                    .peer_urls = self->peer_urls,
+                                    .votes = wish_.votes || !self->is_learner || founded_cluster_ == cluster.id};
+      if (std::exchange(wish_, renewed) != renewed) {
+        logger_.warn("this member has run before, and its data are lost; it asks the leader for a new id",
+                     {{"old-member-id", base::hex(wish_.old_id)}, {"data-dir", config_.effective_data_dir()}});
+        ETCDPP_TRY(write_wish(env_, config_, wish_));
+      }
+    }
+    port_.tell(wish_);
+    return {};
+  }
+
+  base::Result<> ask_leader(const RunningCluster& cluster) {
+    for (const MemberRecord& member : cluster.members) {
+      if (member.is_learner || has_own_urls(member)) continue;
+      const auto told = questions_.ask(member.peer_urls, wish_request(wish_), config_.request_timeout());
+      if (!told || (told->status != 200 && told->status != 403 && told->status != 503)) continue;
+      leader_urls_ = member.peer_urls;
+      if (told->status == 403)
+        return base::Error(Errc::kCannotJoin,
+                           fmt::format("member {0:x} has lost its data, and the leader refuses it a new id: {1}; run "
+                                       "`etcdppctl member replace {0:x}`, and start it again",
+                                       wish_.old_id, told->body));
+      if (told->status == 503) wait_because(told->body);
+      return {};
+    }
+    leader_urls_.clear();
+    wait_because(
+        "the others have no leader, or one that is not etcdpp; `etcdppctl member replace` works under any leader");
+    return {};
+  }
+
+  void wait_because(const std::string& reason) {
+    if (std::exchange(reason_, reason) != reason)
+      logger_.warn("this member waits for its new id", {{"reason", reason}});
+  }
+
+  const config::Config& config_;
+  base::Env& env_;
+  const std::shared_ptr<net::Tls> tls_;
+  base::Logger& logger_;
+  Questions questions_;
+  WishPort port_;
+  ReplacementWish wish_;
+  std::set<std::string> others_;
+  std::vector<std::string> leader_urls_;
+  /// The id that the flags give, with --initial-cluster-state=new.
+  std::optional<std::uint64_t> founded_cluster_;
+  std::string reason_;
+};
+
+}  // namespace
+
+base::Result<std::optional<Joining>> ask_for_new_id(const config::Config& config, base::Env& env,
+                                                    const std::shared_ptr<net::Tls>& tls, const base::Clock& clock,
+                                                    base::Logger& logger) {
+  return NewId(config, env, tls, clock, logger).get();
+}
+
+}  // namespace etcdpp::server

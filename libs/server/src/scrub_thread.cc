@@ -1,0 +1,59 @@
+#include "scrub_thread.h"
+
+#include <utility>
+
+#include <etcdpp/member/loops/log_pace.h>
+
+namespace etcdpp::server {
+
+ScrubThread::ScrubThread(Member& member, base::Env& env,
+                         std::function<void(scrub::Part, const base::Error&)> on_finding)
+    : interval_(member.config().scrub_interval),
+      scrubber_({
+          .env = env,
+          .clock = member.clock(),
+          .logger = member.basics().logger,
+          .data_dir = member.config().effective_data_dir(),
+          .wal_dir = member.config().effective_wal_dir(),
+          .interval = interval_,
+          .database = [&member] { return member.storage().database(); },
+          .needed_segments = [&member] { return member.wal_loop().locked_segments(); },
+          .log_is_slow = [&member,
+                          pace = LogPace()]() mutable { return pace.is_slow(member.storage().present_sync()); },
+          .rest = [this](base::Duration time) { return rest(time); },
+          .on_finding = std::move(on_finding),
+      }) {}
+
+base::Result<> ScrubThread::start() {
+  return thread_.start([this] { scrubber_.run(); });
+}
+
+void ScrubThread::stop() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopped_ = true;
+  }
+  woken_.notify_all();
+  thread_.join();
+}
+
+bool ScrubThread::rest(base::Duration time) {
+  std::unique_lock lock(mutex_);
+  return !woken_.wait_for(lock, time, [this]() ETCDPP_WITH_LOCK(mutex_) { return stopped_; });
+}
+
+void ScrubThread::collect(Families& families) const {
+  const scrub::Scrubber::Numbers now = scrubber_.numbers();
+  const auto seconds = [](base::Duration time) { return std::chrono::duration<double>(time).count(); };
+  families.gauge("etcdpp_scrub_age_seconds", "Time since the last whole scrub, or since the data directory was made.",
+                 seconds(now.age));
+  families.gauge("etcdpp_scrub_interval_seconds", "The value of --scrub-interval.", seconds(interval_));
+  families.gauge("etcdpp_scrub_damaged", "1 from a finding of the scrub until a scrub without one.", now.damaged);
+  families.counter("etcdpp_scrub_passes_total", "Whole scrubs of database and log.", static_cast<double>(now.passes));
+  families.counter("etcdpp_scrub_read_bytes_total", "Bytes that the scrub has read from the disk.",
+                   static_cast<double>(now.read_bytes));
+  families.counter("etcdpp_scrub_findings_total", "Damage that the scrub has found and confirmed.",
+                   static_cast<double>(now.findings));
+}
+
+}  // namespace etcdpp::server

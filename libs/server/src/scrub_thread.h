@@ -1,0 +1,42 @@
+#pragma once
+
+#include <condition_variable>
+#include <functional>
+#include <mutex>
+
+#include <etcdpp/base/guarded.h>
+#include <etcdpp/member/member.h>
+#include <etcdpp/member/ports/low_priority_threads.h>
+#include <etcdpp/metrics/families.h>
+#include <etcdpp/scrub/scrubber.h>
+
+namespace etcdpp::server {
+
+/// Runs the scrub of a member (--scrub-interval) in a thread of low priority.
+///
+/// Threads: start() and stop() in that of the owner; collect() in any. Ownership: the member must outlive it.
+class ScrubThread {
+ public:
+  /// `on_finding` runs in the new thread.
+  ScrubThread(Member& member, base::Env& env, std::function<void(scrub::Part, const base::Error&)> on_finding);
+  ScrubThread(const ScrubThread&) = delete;
+  ScrubThread& operator=(const ScrubThread&) = delete;
+  ~ScrubThread() { stop(); }
+
+  base::Result<> start();
+  /// Waits for the slice that is being read. It can be called again.
+  void stop();
+  void collect(Families& families) const;
+
+ private:
+  bool rest(base::Duration time);
+
+  const base::Duration interval_;
+  scrub::Scrubber scrubber_;
+  std::mutex mutex_;
+  std::condition_variable woken_;
+  bool stopped_ ETCDPP_GUARDED_BY(mutex_) = false;
+  LowPriorityThreads thread_{"scrub"};
+};
+
+}  // namespace etcdpp::server
