@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -43,7 +44,8 @@ func (c *Cluster) compare(ctx context.Context) (string, bool) {
 			same = false
 			continue
 		}
-		state := fmt.Sprintf("revision %d, compacted to %d, hash %08x at %d", answer.Header.Revision, answer.CompactRevision, answer.Hash, answer.HashRevision)
+		state := fmt.Sprintf("revision %d, compacted to %d, hash %08x at %d", answer.Header.Revision, answer.CompactRevision, answer.Hash,
+			cmp.Or(answer.HashRevision, answer.Header.Revision)) // etcd 3.5 does not tell the first
 		report += fmt.Sprintf("%s: %s\n", m.Name, state)
 		if first == "" {
 			first = state
