@@ -3,7 +3,8 @@ add_executable(etcdpp_sim
   checkers/acknowledged.cc checkers/buckets.cc checkers/hashes.cc checkers/leases.cc checkers/log.cc checkers/membership.cc checkers/order.cc
   checkers/queues.cc checkers/reads.cc checkers/state.cc checkers/state_sums.cc checkers/watches.cc
   clients.cc cluster.cc disk.cc durable_log.cc faults.cc log_damage.cc machine.cc main.cc members_by_log.cc model.cc network.cc operator.cc reduction.cc replay.cc simulation.cc snapshot_port.cc system_calls.cc tuning.cc
-  watchers.cc failover.cc process_ends.cc member_settings.cc state_watches.cc users.cc checkers/users.cc)
+  watchers.cc failover.cc process_ends.cc member_settings.cc state_watches.cc users.cc checkers/users.cc
+  file_damage.cc ledger.cc repairs.cc replacement.cc)
 target_link_libraries(etcdpp_sim PRIVATE etcdpp_options etcdpp_member_with_bugs etcdpp_datadir_with_bugs etcdpp_state_with_bugs
   etcdpp_raft_with_bugs etcdpp_wal_with_bugs etcdpp_test_support etcdpp::server fmt::fmt ${CMAKE_DL_LIBS})
 target_include_directories(etcdpp_sim PRIVATE .)
@@ -29,9 +30,16 @@ foreach(bug broken-frame-is-torn zero-word-is-end seal-before-sync seal-in-value
   add_test(NAME sim_damage_finds_${bug} COMMAND etcdpp_sim --damage --seeds 400 --bug ${bug} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
   set_tests_properties(sim_damage_finds_${bug} PROPERTIES LABELS sim TIMEOUT 600)
 endforeach()
+add_test(NAME sim_repairs COMMAND etcdpp_sim --repairs --seeds 20 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+set_tests_properties(sim_repairs PROPERTIES LABELS sim TIMEOUT 600)
+# Each search ends with its first find.
+foreach(bug no-floor refill-in-same-term campaign-under-floor floor-dropped-early same-id-after-wipe)
+  add_test(NAME sim_repairs_finds_${bug} COMMAND etcdpp_sim --repairs --seeds 400 --verify-every 0 --bug ${bug} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+  set_tests_properties(sim_repairs_finds_${bug} PROPERTIES LABELS sim TIMEOUT 600)
+endforeach()
 # Known bugs that the runs must find. Some need a rare order of events, so the search begins shortly before a run that finds them.
 function(etcdpp_add_known_bug bug first)
-  add_test(NAME sim_cluster_finds_${bug} COMMAND etcdpp_sim --cluster --from ${first} --seeds 30 --bug ${bug} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+  add_test(NAME sim_cluster_finds_${bug} COMMAND etcdpp_sim --cluster --from ${first} --seeds 300 --bug ${bug} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
   set_tests_properties(sim_cluster_finds_${bug} PROPERTIES LABELS sim TIMEOUT 600)
 endfunction()
 foreach(bug unsynced-log unsynced-database lost-event early-progress stale-read index-before-entry result-by-local-compaction apply-before-durable)

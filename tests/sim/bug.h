@@ -20,6 +20,7 @@ enum class Bug {
   kEarlyProgress,     ///< progress is reported with the revision of the store, whatever has been sent
   kUnsyncedNames,     ///< the names of files are not synced
   kStaleRead,         ///< a leader answers linearizable reads without asking the others whether it still leads
+  kSameIdAfterWipe,   ///< a member whose directory was emptied returns under its old id
 };
 
 /// A known bug that a run must find. It is in one of four places.
@@ -31,7 +32,7 @@ struct NamedBug {
   wal::KnownBug in_wal = wal::KnownBug::kNoBug;
 };
 
-inline constexpr std::array<NamedBug, 19> kNamedBugs = {{
+inline constexpr std::array<NamedBug, 24> kNamedBugs = {{
     {"unsynced-log", Bug::kUnsyncedLog},
     {"unsynced-database", Bug::kUnsyncedDatabase},
     {"unsynced-names", Bug::kUnsyncedNames},
@@ -51,6 +52,11 @@ inline constexpr std::array<NamedBug, 19> kNamedBugs = {{
     {"zero-word-is-end", {}, {}, {}, wal::KnownBug::kZeroWordIsEnd},
     {"seal-before-sync", {}, {}, {}, wal::KnownBug::kSealBeforeSync},
     {"seal-in-value", {}, {}, {}, wal::KnownBug::kSealInValue},
+    {"no-floor", {}, {}, raft::ClassicBug::kNoFloor},
+    {"refill-in-same-term", {}, {}, raft::ClassicBug::kRefillInSameTerm},
+    {"campaign-under-floor", {}, {}, raft::ClassicBug::kCampaignUnderFloor},
+    {"floor-dropped-early", {}, {}, raft::ClassicBug::kFloorDroppedEarly},
+    {"same-id-after-wipe", Bug::kSameIdAfterWipe},
 }};
 
 /// Puts the bug of this name back into the server, raft or the log, for the rest of the process. Returns the part that a run must

@@ -21,9 +21,16 @@ using std::chrono::seconds;
 
 /// A member that has not failed must answer a request that it gets after this time.
 constexpr seconds kServiceReturns{20};
+constexpr seconds kRepairsEnd{40};
 constexpr Weather kStormyWeather{.latency = milliseconds(5), .doublings = 8, .lost = 200, .repeated = 50, .ordered = false};
 
 }  // namespace
+
+template <typename Do>
+void Cluster::each(MachineSet machines, Do&& act) {
+  for (std::size_t i = 0; i < machines_.size(); ++i)
+    if (machines >> i & 1) std::invoke(act, *machines_[i]);
+}
 
 Cluster::Cluster(const Options& options)
     : options_(options),
@@ -38,6 +45,7 @@ Cluster::Cluster(const Options& options)
   faults_ = plan_faults(random_, tuning_.machines, tuning_.length);
   plan_snapshots(options.seed, tuning_, faults_);
   if (!options.only.empty()) faults_ = plan_only(options.only, options.seed, tuning_);
+  if (options.repairs) plan_damage(options.seed, tuning_, faults_);
   tuning_.member.bug = options.bug;
   tuning_.member.users = options.users;
   tuning_.machines = std::min(tuning_.machines, options.reduction.machines);
@@ -47,6 +55,8 @@ Cluster::Cluster(const Options& options)
   world_.network.set_weather(tuning_.weather);
   for (std::size_t i = 1; i <= tuning_.machines; ++i) initial_cluster_ += fmt::format("{}m{}=http://m{}:2380", i == 1 ? "" : ",", i, i);
   for (std::size_t i = 0; i < tuning_.machines; ++i) build({});
+  for (const Fault& fault : faults_)
+    if (fault.kind == Fault::Kind::kDamage) each(fault.machines, [](Machine& machine) { machine.repairs().expect_damage(); });
 }
 
 Cluster::~Cluster() = default;
@@ -60,12 +70,6 @@ Reduction Cluster::everything() const {
 void Cluster::build(std::optional<server::Joining> joining) {
   const Machine::Setup setup{machines_.size(), initial_cluster_, joining, options_.directory, random_.next()};
   machines_.push_back(std::make_unique<Machine>(world_, tuning_, setup));
-}
-
-template <typename Do>
-void Cluster::each(MachineSet machines, Do&& act) {
-  for (std::size_t i = 0; i < machines_.size(); ++i)
-    if (machines >> i & 1) std::invoke(act, *machines_[i]);
 }
 
 template <typename Done>
@@ -129,6 +133,12 @@ void Cluster::begin(Fault& fault) {
     case Kind::kStorm: return world_.network.set_weather(kStormyWeather);
     case Kind::kClockSet:
       return each(fault.machines, [&](Machine& machine) { machine.set_wall_clock(milliseconds(static_cast<std::int64_t>(random.below(20'000'000)) - 10'000'000)); });
+    case Kind::kDamage:
+      return each(fault.machines, [&](Machine& machine) {
+        const auto end = static_cast<Machine::End>(random.below(3));
+        machine.repairs().add({static_cast<Damage>(fault.detail), end == Machine::End::kStopped, random.next()});
+        machine.go_down(end, fault.lasts);
+      });
     case Kind::kAddMember: return operator_.add(random);
     case Kind::kPromoteMember: return operator_.promote(random);
     case Kind::kRemoveMember: return operator_.remove(random);
@@ -181,14 +191,16 @@ Outcome Cluster::run() {
   for (const auto& machine : machines_) machine->switch_on();
   watch_states(world_, machines_);
   static_cast<void>(pass(over + milliseconds(1), [] { return false; }));
-  if (world_.violations.empty()) settle();
-  if (world_.violations.empty()) check();
+  const bool repaired = !options_.repairs || await_repairs();
+  if (world_.violations.empty() && repaired) settle();
+  if (world_.violations.empty()) check(repaired);
 
   const History& history = world_.history;
-  std::uint64_t lives = 0, snapshots = 0, watch_events = 0;
+  std::uint64_t lives = 0, snapshots = 0, watch_events = 0, unseen = 0;
   for (const auto& machine : machines_) {
     lives += machine->lives();
     snapshots += machine->snapshots().taken();
+    unseen += machine->repairs().files().unseen();
   }
   for (const Watch& watch : history.watches) watch_events += watch.events.size();
   const auto acknowledged = static_cast<std::uint64_t>(std::ranges::count_if(history.writes, &Write::answered));
@@ -206,7 +218,14 @@ Outcome Cluster::run() {
            {"writes", history.writes.size()},
            {"answered writes", acknowledged},
            {"reads", history.reads.size()},
-           {"watch events", watch_events}}};
+           {"watch events", watch_events},
+           {"damages", world_.repairs.damages},
+           {"outdated sectors that pass the verification (undone)", unseen},
+           {"replays", world_.repairs.replays},
+           {"rewritten logs", world_.repairs.rewritten_logs},
+           {"refills", world_.repairs.refills},
+           {"new ids", world_.repairs.new_ids},
+           {"runs that wait for an operator", repaired || !world_.violations.empty() ? 0U : 1U}}};
 }
 
 std::string Cluster::unsettled() {
@@ -233,6 +252,21 @@ void Cluster::demand_service(MachineSet machines) {
   const seconds patience = options_.different_settings ? kServiceReturns * (kLongestElection / seconds(1)) : kServiceReturns;
   if (pass(patience, [&] { return silent(machines, healed).empty(); }) || !world_.violations.empty()) return;
   world_.violate(fmt::format("{} s after the last fault that concerned them, these members still serve nobody:{}", patience.count(), silent(machines, healed)));
+}
+
+bool Cluster::await_repairs() {
+  const auto unrepaired = [this] {
+    std::string names;
+    for (const auto& machine : machines_) {
+      machine->cancel_disk_faults();
+      if (!machine->serving() || !machine->repairs().idle() || machine->member().raft_loop().raft().floor()) names += " " + machine->name();
+    }
+    return names;
+  };
+  if (pass(kRepairsEnd, [&] { return unrepaired().empty(); })) return true;
+  if (world_.violations.empty() && tuning_.damage_spares_a_majority)
+    world_.violate(fmt::format("{} s after the last fault, with a sound majority, these members are not repaired:{}", kRepairsEnd.count(), unrepaired()));
+  return false;
 }
 
 void Cluster::settle() {
@@ -267,7 +301,6 @@ void Cluster::settle() {
   each(~members, [&](Machine& machine) { machine.send_watchers_to(first, true); });
   // … every lease runs out…
   const base::Instant quiet = world_.agenda.now();
-  world_.history.shortest_lease = options_.different_settings ? kLongestShortestLease : first.member().lessor()->min_ttl_seconds();
   if (!pass(seconds(90), [&] { return first.member().lessor()->leases().empty(); })) {
     if (world_.violations.empty()) world_.violate("a lease has not ended long after its time");
     return;
@@ -280,7 +313,7 @@ void Cluster::settle() {
   });
 }
 
-void Cluster::check() {
+void Cluster::check(bool settled) {
   const Report report = [this](std::string what) { world_.violate(std::move(what)); };
   std::vector<raft::Entry> committed;
   for (raft::Index i = 1; i <= world_.invariants.committed(); ++i) committed.push_back(world_.invariants.entry(i));
@@ -292,13 +325,17 @@ void Cluster::check() {
   check_reads(*replay, history, report);
   check_watches(*replay, history, report);
   for (const LeaseEnd& end : history.lease_ends) check_lease_end(end, history, report);
+  if (!settled) return;
   for (const auto& machine : machines_) {
     const auto log = machine->read_log();
+    // Damage may remain in a part of the log that the member does not need.
+    if (!log && machine->repairs().damaged()) continue;
     if (!log) report(machine->name() + ": the log cannot be read: " + log.error().message());
     else check_committed(*log, committed, machine->applied(), [&](const std::string& what) { report(machine->name() + ": " + what); });
   }
   each(operator_.members(), [&](Machine& machine) {
     const Report about = [&](const std::string& what) { report(machine.name() + ": " + what); };
+    check_final_hash(machine.member(), *replay, about);
     check_hashes(machine.member(), *replay, history, about);
     check_state(machine.member(), *replay, about);
     check_users(machine.member(), *replay, about);

@@ -40,6 +40,8 @@ class Cluster {
     bool users = false;
     /// If there are any, the run has only these kinds of faults (plan_only).
     std::vector<Fault::Kind> only{};
+    /// Files are damaged, and the members repair themselves (plan_damage).
+    bool repairs = false;
   };
   explicit Cluster(const Options& options);
   ~Cluster();
@@ -65,8 +67,11 @@ class Cluster {
   void demand_service(MachineSet machines);
   /// What keeps the cluster from being at rest. Empty if nothing does.
   std::string unsettled();
+  /// Returns false if the damaged members do not all come back.
+  bool await_repairs();
   void settle();
-  void check();
+  /// `settled` is false if some members are still damaged. Then only what the clients were told is checked.
+  void check(bool settled);
 
   const Options options_;
   base::Random random_;

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <filesystem>
 #include <map>
 #include <utility>
@@ -17,6 +18,9 @@ namespace etcdpp::sim {
 namespace {
 
 using Call = test::FaultEnv::Call;
+
+/// An unreadable sector is filled with this word, so the fault stays with the file when it is renamed.
+constexpr std::string_view kUnreadable = "\xBA\xD5\xEC\x70\x12\xFF\x0F\xE1";
 
 /// All disks of the process.
 std::vector<Disk*> all_disks;
@@ -62,13 +66,21 @@ std::string_view name_of(Call call) {
 
 }  // namespace
 
-/// The database's file as base::Env opens it: dropping its cache shows LMDB too what the device has.
-class DatabaseFile final : public base::File {
+/// A file as base::Env opens it. It may have unreadable sectors. Dropping the cache of a database shows LMDB too what the
+/// device has.
+class DiskFile final : public base::File {
  public:
-  DatabaseFile(Disk& disk, std::unique_ptr<base::File> file) : disk_(disk), file_(std::move(file)) {}
+  DiskFile(Disk& disk, std::unique_ptr<base::File> file) : disk_(disk), file_(std::move(file)) {}
   const std::string& path() const override { return file_->path(); }
   base::Result<std::uint64_t> size() const override { return file_->size(); }
-  base::Result<std::size_t> read_at(std::uint64_t offset, char* out, std::size_t length) override { return file_->read_at(offset, out, length); }
+  base::Result<std::size_t> read_at(std::uint64_t offset, char* out, std::size_t length) override {
+    ETCDPP_ASSIGN(const std::size_t got, file_->read_at(offset, out, length));
+    if (disk_.changed_ && ::memmem(out, got, kUnreadable.data(), kUnreadable.size()) != nullptr)
+      return base::Error(std::make_error_code(std::errc::io_error), "read " + path());
+    return got;
+  }
+  base::Result<std::uint64_t> next_data(std::uint64_t offset) override { return file_->next_data(offset); }
+  bool needed_by_others() override { return file_->needed_by_others(); }
   base::Result<> write_at(std::uint64_t offset, std::string_view bytes) override { return file_->write_at(offset, bytes); }
   base::Result<> sync_data() override { return file_->sync_data(); }
   base::Result<> sync_all() override { return file_->sync_all(); }
@@ -77,7 +89,7 @@ class DatabaseFile final : public base::File {
   base::Result<> lock(bool wait) override { return file_->lock(wait); }
   base::Result<> drop_cache() override {
     ETCDPP_TRY(file_->drop_cache());
-    disk_.restore_real_file(path());
+    if (disk_.is_database(path())) disk_.restore_real_file(path());
     return {};
   }
 
@@ -85,6 +97,12 @@ class DatabaseFile final : public base::File {
   Disk& disk_;
   std::unique_ptr<base::File> file_;
 };
+
+std::string Disk::unreadable(std::size_t size) {
+  std::string bytes;
+  while (bytes.size() < size) bytes += kUnreadable;
+  return bytes;
+}
 
 bool Disk::any() { return !all_disks.empty(); }
 
@@ -136,8 +154,8 @@ bool Disk::is_database(const std::string& path) const {
 
 base::Result<std::unique_ptr<base::File>> Disk::open(const std::string& path, base::OpenMode mode, unsigned permissions) {
   auto file = image_.open(path, mode, permissions);
-  if (!file || !is_database(path)) return file;
-  return std::unique_ptr<base::File>(std::make_unique<DatabaseFile>(*this, std::move(*file)));
+  if (!file) return file;
+  return std::unique_ptr<base::File>(std::make_unique<DiskFile>(*this, std::move(*file)));
 }
 
 // LMDB's lock file is its own affair: it is shared memory and says nothing after a restart.
@@ -215,11 +233,15 @@ int Disk::sync(base::File& file) {
 int Disk::resize(base::File& file, std::uint64_t size) { return file.truncate(size) ? 0 : EIO; }
 
 void Disk::restart(Restart how, test::FaultEnv::Loss loss) {
-  std::erase_if(known_files, [this](const auto& item) { return !item.second.disk || item.second.disk == this; });
   cancel_faults();
   off_ = failed_ = ended_ = false;
   if (how == Restart::kPowerLost) image_.crash(loss);
   else image_.kill();
+  restore_real_files();
+}
+
+void Disk::restore_real_files() {
+  std::erase_if(known_files, [this](const auto& item) { return !item.second.disk || item.second.disk == this; });
   const std::string home = directory_ + "/data/member/etcdpp/";
   std::filesystem::remove_all(home);
   observe([&](base::Env& env) {

@@ -65,6 +65,17 @@ class Disk final : public base::Env {
   /// Restarts the machine with a part of the unsynced data, or only the process. No file may be in use.
   void restart(Restart how, test::FaultEnv::Loss loss);
 
+  /// Changes the files of a member that is not running, and shows LMDB the result.
+  template <typename Change>
+  void change_files(Change&& change) {
+    changed_ = true;
+    observe(std::forward<Change>(change));
+    restore_real_files();
+  }
+  /// The bytes of a sector that cannot be read. Each read that meets them fails with EIO, until they are overwritten.
+  /// LMDB sees them in its map, where a real process would get SIGBUS.
+  static std::string unreadable(std::size_t size);
+
   /// Gives access to the files without faults, and without a trace.
   template <typename Look>
   void observe(Look&& look) {
@@ -91,8 +102,9 @@ class Disk final : public base::Env {
 
  private:
   std::optional<std::errc> on_call(test::FaultEnv::Call call, const std::string& path);
-  friend class DatabaseFile;
+  friend class DiskFile;
   bool is_database(const std::string& path) const;
+  void restore_real_files();
   void restore_real_file(const std::string& path);
 
   test::FaultEnv image_;
@@ -105,6 +117,7 @@ class Disk final : public base::Env {
   bool off_ = false;
   bool failed_ = false;
   bool ended_ = false;
+  bool changed_ = false;  // by change_files()
   bool ignore_database_syncs_ = false;
   bool ignore_name_syncs_ = false;
 };

@@ -6,6 +6,8 @@
 #include <array>
 #include <bit>
 
+#include "file_damage.h"
+
 namespace etcdpp::sim {
 
 namespace {
@@ -16,7 +18,7 @@ using std::chrono::milliseconds;
 constexpr std::array<std::string_view, Fault::kKinds> kNames = {
     "kill",        "power loss",   "stop",      "failing disk call", "pause", "slow log", "hung log", "cascade", "slow commits",
     "hung commits", "slow raft", "slow apply", "isolated", "deaf",              "mute",  "bridge",   "storm",    "clock set",
-    "add member", "promote member", "remove member", "move watchers", "overtaken snapshot"};
+    "add member", "promote member", "remove member", "move watchers", "overtaken snapshot", "damage"};
 
 MachineSet some_machines(base::Random& random, std::size_t machines) {
   const MachineSet all = (MachineSet{1} << machines) - 1;
@@ -104,6 +106,38 @@ void plan_snapshots(std::uint64_t seed, ClusterTuning& tuning, std::vector<Fault
                     .lasts = milliseconds(8'000 + random.below(8'000)),
                     .machines = MachineSet{1} << random.below(tuning.machines),
                     .seed = random.next()});
+}
+
+void plan_damage(std::uint64_t seed, ClusterTuning& tuning, std::vector<Fault>& faults) {
+  base::Random random(~seed);
+  tuning.machines = random.one_in(3) ? 5 : 3;
+  tuning.request_interval = tuning.length * tuning.machines / tuning.requests;
+  tuning.damage_spares_a_majority = !random.one_in(4);
+  if (random.one_in(2)) tuning.memory_snapshot_entries = 5 + random.below(20);
+  faults = plan_faults(random, tuning.machines, tuning.length);
+  std::erase_if(faults, [](const Fault& fault) { return fault.kind >= Kind::kAddMember && fault.kind <= Kind::kRemoveMember; });
+
+  const std::uint64_t first_victim = random.below(tuning.machines);
+  const std::uint64_t victims = tuning.damage_spares_a_majority ? tuning.machines / 2 : tuning.machines;
+  const auto machine = [&](std::uint64_t number) { return MachineSet{1} << number % tuning.machines; };
+  const auto up_to = [&](base::Duration longest) { return base::Duration(random.below(static_cast<std::uint64_t>(longest.count()))); };
+  for (std::uint64_t n = 2 + random.below(7); n > 0; --n) {
+    const std::uint64_t victim = first_victim + random.below(victims);
+    base::Duration at = milliseconds(2'000) + up_to(tuning.length);
+    // Another member falls behind, and returns when the damaged one is asked for its vote.
+    if (random.one_in(2)) {
+      const base::Duration before = up_to(milliseconds(2'000));
+      faults.push_back({.kind = Kind::kIsolated, .at = at - before, .lasts = before + up_to(milliseconds(2'000)),
+                        .machines = machine(victim + 1 + random.below(tuning.machines - 1))});
+    }
+    do {
+      const base::Duration down = milliseconds(10 << random.below(8));
+      faults.push_back({.kind = Kind::kDamage, .at = at, .lasts = down, .machines = machine(victim), .detail = random.below(random.one_in(2) ? kDamages : kDamagesOfOneFile), .seed = random.next()});
+      // The next damage comes with this one, or during its repair.
+      at += up_to(down + milliseconds(2'000));
+    } while (random.one_in(3));
+  }
+  std::ranges::stable_sort(faults, {}, &Fault::at);
 }
 
 Fault plan_last_fault(base::Random& random, MachineSet voters) {

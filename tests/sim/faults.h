@@ -45,8 +45,9 @@ struct Fault {
     /// One thing after the other: a member takes a snapshot of its own, which its slow database delays. It is cut off, gets
     /// a newer snapshot from another member, and only then finishes its own. It is killed soon afterwards.
     kOvertaken,
+    kDamage,  ///< the processes end, and find the Damage `detail` when they start again
   };
-  static constexpr std::size_t kKinds = 23;
+  static constexpr std::size_t kKinds = 24;
 
   Kind kind{};
   base::Duration at{};
@@ -75,6 +76,10 @@ std::vector<Fault> plan_only(std::span<const Fault::Kind> kinds, std::uint64_t s
 /// In one run in four, members often need snapshots from others. If they also take their own often, one of these is overtaken.
 /// This has a generator of its own, so that the other runs are still those that found the known bugs.
 void plan_snapshots(std::uint64_t seed, ClusterTuning& tuning, std::vector<Fault>& faults);
+
+/// Turns a run into one with three or five members whose files are damaged, also during their repairs. In three runs of
+/// four this spares a majority. The operator changes no members, so that it is known what a majority is.
+void plan_damage(std::uint64_t seed, ClusterTuning& tuning, std::vector<Fault>& faults);
 
 /// A fault of less than half of the voters, which must not keep the others from serving. It may concern nobody.
 Fault plan_last_fault(base::Random& random, MachineSet voters);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include <etcdpp/base/assert.h>
@@ -14,6 +15,7 @@ namespace etcdpp::sim {
 namespace {
 
 struct LastSegment {
+  explicit LastSegment(std::string contents) : bytes(std::move(contents)) { find_frames(); }
   LastSegment(base::Env& env, const std::string& directory) {
     for (const std::string& name : env.list(directory).value_or(std::vector<std::string>{}))
       if (wal::parse_segment_name(name)) path = fmt::format("{}/{}", directory, name);
@@ -79,6 +81,11 @@ std::optional<LogDamage> LogDamage::inflict(base::Env& env, const std::string& d
 
 void LogDamage::undo(base::Env& env) const {
   overwrite(env, path_, offset_, intact_);
+}
+
+std::uint64_t last_seal_in(std::string bytes) {
+  const LastSegment segment(std::move(bytes));
+  return segment.last_seal == 0 ? 0 : segment.frames[segment.last_seal];
 }
 
 std::string end_of_log(base::Env& env, const std::string& directory, std::size_t size) {

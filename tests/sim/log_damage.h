@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -25,6 +26,9 @@ class LogDamage {
   std::string intact_;
   std::string description_;
 };
+
+/// The offset of the last seal that the intact frames of a segment lead to.
+std::uint64_t last_seal_in(std::string bytes);
 
 /// The last `size` bytes that were written to a log, for values that look like one.
 std::string end_of_log(base::Env& env, const std::string& directory, std::size_t size);

@@ -21,6 +21,8 @@ using std::chrono::milliseconds;
 constexpr base::Duration kHeartbeat = milliseconds(100);
 /// A restart after a failure, as a service manager does it.
 constexpr base::Duration kRestartPause = milliseconds(300);
+/// A damaged member may have to wait for the others.
+constexpr base::Duration kPauseAfterRefusal = milliseconds(1500);
 /// How long a member waits for the answer of another one.
 constexpr base::Duration kPatienceWithPeers = milliseconds(2000);
 /// The longest time that a slow loop takes to begin.
@@ -33,7 +35,6 @@ Machine::Machine(World& world, const ClusterTuning& tuning, const Setup& setup)
       tuning_(tuning),
       number_(setup.number),
       name_(fmt::format("m{}", setup.number + 1)),
-      joining_(setup.joining),
       random_(setup.seed),
       clock_(world.agenda.clock(), static_cast<std::int64_t>(random_.below(2 * tuning.most_drift_ppm + 1)) - static_cast<std::int64_t>(tuning.most_drift_ppm)),
       disk_(random_.next(), setup.directory + "/" + name_, world.trace),
@@ -41,7 +42,8 @@ Machine::Machine(World& world, const ClusterTuning& tuning, const Setup& setup)
       executor_(clock_),
       clients_(tuning.member, random_, world.agenda.clock(), executor_, world.history, world.trace),
       watchers_(tuning.member, random_, clock_, world.history, world.trace),
-      snapshots_(world, setup.number, random_.next(), [this] { rouse(); }) {
+      snapshots_(world, setup.number, random_.next(), [this] { rouse(); }),
+      repairs_(world, disk_, {config_, disk_, clock_, *logger_, tuning.member.segment_size}, setup.joining, tuning.member.bug) {
   config_.name = name_;
   config_.data_dir = setup.directory + "/" + name_ + "/data";
   config_.initial_cluster = setup.initial_cluster;
@@ -53,6 +55,8 @@ Machine::Machine(World& world, const ClusterTuning& tuning, const Setup& setup)
   config_.backend_batch_interval = tuning.member.batch_interval;
   config_.backend_batch_limit = tuning.member.batch_limit;
   config_.compaction_batch_limit = tuning.member.compaction_batch_limit;
+  config_.self_repair = "replace";
+  config_.self_repair_interval = {};
   config_.max_wals = 1;
   config_.max_snapshots = 1;
   config_.unsafe_no_fsync = tuning.member.bug == Bug::kUnsyncedLog;
@@ -96,16 +100,13 @@ void Machine::switch_on() {
   start();
 }
 
-void Machine::start() {
-  world_.trace.about(name_);
-  ++life_;
-  if (world_.history.settings_differ) choose_settings(random_, config_);
+Repairs::Opened Machine::open(const std::optional<server::Joining>& joining) {
   server::Member::Options options{.config = config_,
                                   .env = disk_,
                                   .clock = clock_,
                                   .logger = *logger_,
                                   .peers = this,
-                                  .joining = joining_,
+                                  .joining = joining,
                                   .seed = random_.next(),
                                   .on_failure = [](const base::Error&) {},
                                   .wake_core = [] {},
@@ -115,15 +116,24 @@ void Machine::start() {
                                   .memory_snapshot_entries = tuning_.memory_snapshot_entries,
                                   .event_log = event_log_options(tuning_.member),
                                   .copy_pace = {.slice_bytes = tuning_.member.copy_bytes, .log_is_slow = {}}};
-  auto opened = server::Member::open(std::move(options));
+  return server::Member::open(std::move(options));
+}
+
+void Machine::start() {
+  world_.trace.about(name_);
+  ++life_;
+  if (world_.history.settings_differ) choose_settings(random_, config_);
+  auto opened = repairs_.open([this](const std::optional<server::Joining>& joining) { return open(joining); });
   if (!opened && opened.error().code == server::Errc::kRemovedMember) {
     removed_ = true;
     return world_.trace.line("was removed from the cluster");
   }
   if (!opened) {
     world_.trace.line("does not open");
+    world_.trace.note(opened.error().message());
     // The operator tries again with another --max-learners.
     const bool bad_setting = world_.history.settings_differ && opened.error().code == server::Errc::kMembershipTooManyLearners;
+    if (!disk_.has_failed() && repairs_.damaged()) return go_down(End::kKilled, kPauseAfterRefusal);
     if (!disk_.has_failed() && !bad_setting) return world_.violate(name_ + " does not open: " + opened.error().message());
     return go_down(disk_.is_off() ? End::kPowerLost : End::kKilled, disk_.is_off() ? down_after_loss_ : kRestartPause);
   }
@@ -131,6 +141,8 @@ void Machine::start() {
   id_ = member_->state().member_id;
   world_.network.add(number_, id_);
   world_.invariants.restarted(id_);
+  world_.history.shortest_lease = world_.history.settings_differ ? kLongestShortestLease : member_->lessor()->min_ttl_seconds();
+  if (!repairs_.rolled_back()) world_.ledger.observe(member_->raft_loop().raft());
   clients_.connect(*member_);
   watchers_.connect(*member_);
   snapshots_.connect(*member_);
@@ -154,12 +166,14 @@ void Machine::come_up() {
   static constexpr Loss kLosses[] = {Loss::kRandom, Loss::kRandom, Loss::kAll, Loss::kNone};
   const bool off = disk_.is_off();
   disk_.restart(off ? Disk::Restart::kPowerLost : Disk::Restart::kProcessKilled, kLosses[random_.below(4)]);
+  repairs_.strike();
   start();
 }
 
 void Machine::end(End how) {
   world_.trace.about(name_);
   world_.trace.line(how == End::kStopped ? "stops" : how == End::kKilled ? "is killed" : "loses its power");
+  world_.ledger.record_end(member_->raft_loop().raft());
   if (how == End::kStopped && paused_ == 0) {
     member_->stop();
     member_->close();
@@ -210,7 +224,7 @@ bool Machine::check_alive() {
     return false;
   }
   if (const auto error = member_->failure().error()) {
-    if (!disk_.has_failed()) world_.violate(name_ + " failed, and its disk had not: " + error->message());
+    if (!repairs_.explains(*error) && !disk_.has_failed()) world_.violate(name_ + " failed, and its disk had not: " + error->message());
     go_down(End::kKilled, kRestartPause);
     return false;
   }
@@ -223,14 +237,15 @@ bool Machine::check_alive() {
 }
 
 void Machine::receive(raft::Message message) {
-  if (!member_) return;
+  if (!member_ || message.to != id_ || !repairs_.lets_in(message, member_->raft_loop().raft())) return;
   process_ends_.heard(message);
   member_->receive(std::move(message));
   rouse();
 }
 
 void Machine::send(std::vector<raft::Message> messages) {
-  if (disk_.is_off()) return;
+  if (disk_.is_off() || repairs_.rolled_back()) return;
+  for (const raft::Message& message : messages) world_.ledger.record(message);
   const auto snapshots = std::ranges::stable_partition(messages, [](const raft::Message& message) { return message.type != raft::MessageType::kSnap; });
   for (raft::Message& message : snapshots) snapshots_.send(std::move(message));
   messages.erase(snapshots.begin(), snapshots.end());
@@ -333,9 +348,11 @@ bool Machine::step(Loop loop) {
   };
   switch (loop) {
     case Loop::kRaft: {
+      const bool under_floor = member_->raft_loop().raft().floor().has_value();
       const bool did = member_->step_raft();
       if (!did) return false;
       if (std::string broken = world_.invariants.observe(member_->raft_loop().raft()); !broken.empty()) world_.violate(std::move(broken));
+      if (under_floor && !repairs_.rolled_back()) world_.ledger.observe(member_->raft_loop().raft());
       return true;
     }
     case Loop::kLog: return done("write-ahead log failed", member_->wal_loop().step());
@@ -349,6 +366,7 @@ bool Machine::step(Loop loop) {
 }
 
 void Machine::tick() {
+  if (!repairs_.tick(*member_)) return go_down(End::kKilled, kRestartPause);
   member_->tick();
   watchers_.tick();
   observe_leases();

@@ -19,6 +19,7 @@
 #include "executor.h"
 #include "machine_clock.h"
 #include "process_ends.h"
+#include "repairs.h"
 #include "snapshot_port.h"
 #include "tuning.h"
 #include "watchers.h"
@@ -91,6 +92,7 @@ class Machine final : private server::Peers {
   Clients& clients() { return clients_; }
   Watchers& watchers() { return watchers_; }
   SnapshotPort& snapshots() { return snapshots_; }
+  Repairs& repairs() { return repairs_; }
   ProcessEnds& process_ends() { return process_ends_; }
   /// Reads the log on the disk of this machine.
   base::Result<PresentLog> read_log();
@@ -113,6 +115,7 @@ class Machine final : private server::Peers {
   template <typename Answer>
   void ask(raft::NodeId other, std::move_only_function<void(server::Member&, server::Done<Answer>)> question, server::Done<Answer> done);
   void start();
+  Repairs::Opened open(const std::optional<server::Joining>& joining);
   void end(End how);
   void come_up();
   void run(Loop loop);
@@ -128,7 +131,6 @@ class Machine final : private server::Peers {
   const ClusterTuning& tuning_;
   const std::size_t number_;
   const std::string name_;
-  const std::optional<server::Joining> joining_;
   raft::NodeId id_ = raft::kNone;
   base::Random random_;
   MachineClock clock_;
@@ -140,13 +142,14 @@ class Machine final : private server::Peers {
   Watchers watchers_;
   SnapshotPort snapshots_;
   ProcessEnds process_ends_{world_, number_};
+  Repairs repairs_;
   std::unique_ptr<server::Member> member_;
 
   std::uint64_t life_ = 0;
   int down_ = 0;
   bool removed_ = false;
   int paused_ = 0;
-  base::Duration down_after_loss_{};
+  base::Duration down_after_loss_ = std::chrono::milliseconds(300);
   std::array<int, kLoops> held_{};
   std::array<int, kLoops> slow_{};
   std::array<bool, kLoops> due_{};

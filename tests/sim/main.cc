@@ -27,6 +27,7 @@ constexpr std::string_view kUsage =
     "  --different-settings  the same, but each member has settings of its own, and gets others at each start\n"
     "  --users           the clients also change users and roles, and write as several users\n"
     "  --damage          with one member: its log is damaged before some starts, and values contain copies of it\n"
+    "  --repairs         clusters of three and five members whose files are damaged, and who repair themselves\n"
     "  --only FAULT      with clusters: many faults of this kind, as a trace names it, and no others; it may be repeated\n"
     "  --seeds N         runs N seeds (200), S, S + K, S + 2K... (1, 1)\n"
     "  --verify-every K  runs every K-th seed twice: both traces must be the same (10; 0: none)\n"
@@ -49,6 +50,7 @@ struct Arguments {
   bool different_settings = false;
   bool users = false;
   bool damage = false;
+  bool repairs = false;
   std::vector<sim::Fault::Kind> only{};
   std::string only_flags{};
   sim::Reduction reduction{};
@@ -82,8 +84,8 @@ Arguments parse(int argc, char** argv) {
       arguments.failover = true;
       continue;
     }
-    if (name == "--different-settings") {
-      arguments.cluster = arguments.different_settings = true;
+    if (name == "--different-settings" || name == "--repairs") {
+      arguments.cluster = (name == "--repairs" ? arguments.repairs : arguments.different_settings) = true;
       continue;
     }
     if (++i == argc) refuse(std::string(name) + " needs a value, or is no flag");
@@ -120,6 +122,8 @@ Arguments parse(int argc, char** argv) {
     else refuse("no flag: " + std::string(name));
   }
   if (arguments.damage && arguments.cluster) refuse("--damage is for one member");
+  if (arguments.repairs && !arguments.only.empty()) refuse("--repairs plans its own faults");
+  if (std::ranges::count(arguments.only, sim::Fault::Kind::kDamage) != 0) refuse("damage needs --repairs");
   return arguments;
 }
 
@@ -134,14 +138,18 @@ std::string commit() {
 sim::Outcome run(const Arguments& arguments, std::uint64_t seed, const std::string& directory) {
   if (!arguments.cluster) return sim::Simulation({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug, .users = arguments.users, .damage = arguments.damage}).run();
   return sim::Cluster({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug, .reduction = arguments.reduction,
-                       .different_settings = arguments.different_settings, .users = arguments.users, .only = arguments.only}).run();
+                       .different_settings = arguments.different_settings, .users = arguments.users, .only = arguments.only, .repairs = arguments.repairs}).run();
 }
 
 sim::Reduction smaller(const Arguments& arguments, std::uint64_t seed, const std::string& directory) {
   // It must be gone before the next run uses its directory.
-  const sim::Reduction whole = sim::Cluster({.seed = seed, .directory = directory, .only = arguments.only}).everything();
+  const sim::Reduction whole = sim::Cluster({.seed = seed, .directory = directory, .only = arguments.only, .repairs = arguments.repairs}).everything();
   return sim::shrink(whole, [&](const sim::Reduction& reduction) {
-    return !sim::Cluster({.seed = seed, .directory = directory, .bug = arguments.bug, .reduction = reduction, .different_settings = arguments.different_settings, .users = arguments.users}).run().violations.empty();
+    Arguments reduced = arguments;
+    reduced.one = false;
+    reduced.reduction = reduction;
+    // With fewer members, the damage would spare no majority.
+    return (!arguments.repairs || reduction.machines == whole.machines) && !run(reduced, seed, directory).violations.empty();
   });
 }
 
@@ -151,6 +159,7 @@ void print_violations(const Arguments& arguments, std::uint64_t seed, const sim:
   std::string flags = (arguments.cluster ? " --cluster --seed " : " --seed ") + std::to_string(seed) + arguments.only_flags + reduction.flags();
   if (arguments.different_settings) flags += " --different-settings";
   if (arguments.damage) flags += " --damage";
+  if (arguments.repairs) flags += " --repairs";
   if (arguments.users) flags += " --users";
   if (!arguments.bug_name.empty()) flags += " --bug " + arguments.bug_name;
   std::printf("  see it again: etcdpp_sim%s\n", flags.c_str());

@@ -46,6 +46,8 @@ class Network {
 
   /// The machine with this number is the member `id`.
   void add(std::size_t machine, raft::NodeId id) { machines_[id] = machine; }
+  /// The machine has given up this id.
+  void remove(raft::NodeId id) { machines_.erase(id); }
   /// Nothing if nobody was ever at the address of this member.
   std::optional<std::size_t> machine_of(raft::NodeId id) const;
   void send(std::size_t from, std::vector<raft::Message> messages);

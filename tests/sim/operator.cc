@@ -46,15 +46,19 @@ Machine* Operator::anybody(base::Random& random) {
   return serving.empty() ? nullptr : serving[random.below(serving.size())];
 }
 
-void Operator::propose(Machine& through, raft::ConfChange change) {
-  world_.trace.line(fmt::format("operator: {} of {:x} through {}", raft::to_string(change.type), change.node_id, through.name()));
+void propose_change(World& world, Machine& through, raft::ConfChange change) {
+  world.trace.line(fmt::format("operator: {} of {:x} through {}", raft::to_string(change.type), change.node_id, through.name()));
   through.member().proposer().propose_conf_change(
       std::move(change),
-      [this](const base::Result<server::ResponseMessage>& result) {
-        world_.trace.line("operator: " + (result ? "done" : result.error().message()));
+      [&world](const base::Result<server::ResponseMessage>& result) {
+        world.trace.line("operator: " + (result ? "done" : result.error().message()));
       },
       through.answers());
   through.rouse();
+}
+
+raft::ConfChange promotion_of(raft::NodeId learner) {
+  return {.type = raft::ConfChangeType::kAddNode, .node_id = learner, .context = fmt::format(R"({{"id":{},"peerURLs":null,"isPromote":true}})", learner)};
 }
 
 void Operator::add(base::Random& random) {
@@ -69,7 +73,7 @@ void Operator::add(base::Random& random) {
   build_(joining);
   // An entry without the limit, as etcd makes it, needs the same --max-learners on all members.
   const auto limit = static_cast<std::size_t>(through->member().config().max_learners);
-  propose(*through, {.type = type, .node_id = record.id, .context = world_.history.settings_differ ? server::addition_json(record, limit) : wal::member_json(record)});
+  propose_change(world_, *through, {.type = type, .node_id = record.id, .context = world_.history.settings_differ ? server::addition_json(record, limit) : wal::member_json(record)});
 }
 
 void Operator::promote(base::Random& random) {
@@ -77,8 +81,7 @@ void Operator::promote(base::Random& random) {
   std::vector<server::MemberRecord> learners = records();
   std::erase_if(learners, [](const server::MemberRecord& record) { return !record.is_learner; });
   if (!through || learners.empty()) return;
-  const raft::NodeId id = learners[random.below(learners.size())].id;
-  propose(*through, {.type = raft::ConfChangeType::kAddNode, .node_id = id, .context = fmt::format(R"({{"id":{},"peerURLs":null,"isPromote":true}})", id)});
+  propose_change(world_, *through, promotion_of(learners[random.below(learners.size())].id));
 }
 
 void Operator::remove(base::Random& random) {
@@ -87,7 +90,7 @@ void Operator::remove(base::Random& random) {
   if (!through || members.empty()) return;
   // It may be the last voter, and the members must then refuse.
   const server::MemberRecord& leaving = members[random.below(members.size())];
-  propose(*through, {.type = raft::ConfChangeType::kRemoveNode, .node_id = leaving.id});
+  propose_change(world_, *through, {.type = raft::ConfChangeType::kRemoveNode, .node_id = leaving.id});
 }
 
 }  // namespace etcdpp::sim

@@ -14,6 +14,10 @@
 
 namespace etcdpp::sim {
 
+/// Proposes a change of the members through one that serves. The answer goes into the trace.
+void propose_change(World& world, Machine& through, raft::ConfChange change);
+raft::ConfChange promotion_of(raft::NodeId learner);
+
 /// The operator of a cluster, who adds, promotes and removes members through any member that serves. As in practice,
 /// an answer may be lost, and then nobody knows whether the change has happened.
 class Operator {
@@ -37,7 +41,6 @@ class Operator {
   /// The members as the member knows them that has applied most.
   std::vector<server::MemberRecord> records() const;
   Machine* anybody(base::Random& random);
-  void propose(Machine& through, raft::ConfChange change);
 
   World& world_;
   Machines& machines_;

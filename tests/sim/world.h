@@ -10,12 +10,21 @@
 #include "agenda.h"
 #include "first_installation.h"
 #include "history.h"
+#include "ledger.h"
 #include "network.h"
 #include "trace.h"
 
 namespace etcdpp::sim {
 
 class Machine;
+
+struct RepairCounts {
+  std::uint64_t damages = 0;
+  std::uint64_t replays = 0;
+  std::uint64_t rewritten_logs = 0;
+  std::uint64_t refills = 0;
+  std::uint64_t new_ids = 0;
+};
 
 /// What the machines of a run share, and what observers know about all of them.
 struct World {
@@ -31,6 +40,8 @@ struct World {
   History history;
   /// Has every entry that any member has called committed.
   raft::ClusterInvariants invariants;
+  Ledger ledger{invariants, [this](std::string what) { violate(std::move(what)); }};
+  RepairCounts repairs;
   FirstInstallation first_installation;
   std::vector<std::string> violations;
   /// How many requests the clients may still send.

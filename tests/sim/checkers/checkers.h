@@ -40,6 +40,8 @@ void check_reads(const Replay& replay, const History& history, const Report& rep
 void check_watches(const Replay& replay, const History& history, const Report& report);
 /// Every HashKV answer, and every stored compaction hash, is that of the model.
 void check_hashes(server::Member& member, const Replay& replay, const History& history, const Report& report);
+/// HashKV of the member's last state is that of the model, and so that of every other member.
+void check_final_hash(server::Member& member, const Replay& replay, const Report& report);
 /// Keys, history, revisions, leases and their keys are those of the model.
 void check_state(server::Member& member, const Replay& replay, const Report& report);
 /// The users, the roles and their revision are those of the model.

@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include <etcdpp/mvcc/hash_kv.h>
+
 #include "checkers.h"
 
 namespace etcdpp::sim {
@@ -15,6 +17,12 @@ void check_hash(const Model& model, std::string_view what, const Hash& hash, con
 }
 
 }  // namespace
+
+void check_final_hash(server::Member& member, const Replay& replay, const Report& report) {
+  const auto hash = mvcc::HashKv(member.views(), 0).run();
+  if (!hash) return report("hashes: " + hash.error().message());
+  check_hash(replay.model, "the last HashKV", {hash->revision, hash->compact_revision, hash->hash}, report);
+}
 
 void check_hashes(server::Member& member, const Replay& replay, const History& history, const Report& report) {
   for (const Hash& hash : history.hashes) check_hash(replay.model, "HashKV", hash, report);

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <utility>
+
+#include <etcdpp/state/replacement.h>
+
+#include "world.h"
+
+namespace etcdpp::sim {
+
+/// The way of one member to a new id. The product decides each step (server::next_replacement_step); this class stands
+/// for the requests to the leader, and keeps the wish where no damage reaches it.
+class Replacement {
+ public:
+  /// `offered_id` is the id that the leader will give to the learner.
+  Replacement(World& world, server::ReplacementWish wish, raft::NodeId offered_id)
+      : world_(world), wish_(std::move(wish)), offered_id_(offered_id) {}
+
+  /// Asks the leader for the next step, if there is one that knows everything committed. Its proposal may be lost.
+  void ask();
+  const server::ReplacementWish& wish() const { return wish_; }
+  bool done() const { return done_; }
+
+ private:
+  Machine* current_leader() const;
+  Machine* machine_of(raft::NodeId id) const;
+
+  World& world_;
+  server::ReplacementWish wish_;
+  const raft::NodeId offered_id_;
+  bool done_ = false;
+};
+
+}  // namespace etcdpp::sim
