@@ -167,6 +167,7 @@ TEST_CASE("flags: validation speaks etcd's sentences and ends with 1") {
        {"--enable-distributed-tracing", "--distributed-tracing-sampling-rate=-1"}},
       {"--hold-cluster-version is \"3.5.21\", but must be 3.5, 3.6 or 3.7: the version of the etcd to which you may want to return",
        {"--hold-cluster-version=3.5.21"}},
+      {"--wal-archive is \"s3://b/p\", but must be a directory; `etcdppctl snapshot save` can write to a bucket", {"--wal-archive=s3://b/p"}},
       {"--self-repair is \"on\", but must be off, refill or replace", {"--self-repair=on"}},
       {"--self-repair-interval must not be negative", {"--self-repair-interval=-1s"}},
       {"undefined auto-compaction-mode", {"--auto-compaction-mode", ""}},

@@ -25,10 +25,9 @@ void log_divergence(const config::Config& config, const Membership& membership, 
   const std::string id = base::hex(self);
   logger.error(
       "THE DATA OF THIS MEMBER DIFFER from those of a majority, although it has applied the same entries. It does not "
-      "serve clients any more, also after a restart. Replace it with this command, and start it with an empty data "
-      "directory and the settings that the command shows",
+      "serve clients any more, also after a restart. This command has the leader refill it, and keeps its old files",
       {{"local-member-id", id},
-       {"command", command_for_voters(membership, self).word("member").word("replace").word(id).text()},
+       {"command", command_for_voters(membership, self).word("member").word("repair").word(id).text()},
        {"mark", divergence_mark(config)}});
 }
 

@@ -134,13 +134,11 @@ def way_back(members):
     told = members.report()["problems"]
     if not check("status names the member, and a command", len(told) == 1 and "refuses all clients" in told[0]["what"] and told[0]["commands"], told):
         return
+    check("it may be replaced, although it runs", members.run(CTL, "member", "replace", "--dry-run", WRONG)[0] == 0)
     code, said = members.paste(" && ".join(told[0]["commands"]))
-    if not check("the commands save its keys, and replace it", code == 0 and "Snapshot saved" in said, said):
+    if not check("the command has it refilled", code == 0 and "sets its files aside" in said, said):
         return
-    members.all[WRONG].end()
-    shutil.rmtree(members.directory(WRONG))
-    members.restart(WRONG, {"--initial-cluster": re.search(r'ETCD_INITIAL_CLUSTER="(.*)"', said)[1], "--initial-cluster-state": "existing"}).await_ready()
-    wait_until("the cluster is well again", lambda: not members.report()["problems"], detail=members.report)
+    wait_until("the cluster is well again", lambda: not members.report()["problems"], seconds=120, detail=members.report)
 
 
 try:

@@ -28,6 +28,17 @@ std::string argument_for(const ClusterReport& report, const MemberAnswer& answer
 
 Finding wrong_keys(const ClusterReport& report, const MemberAnswer& answer) {
   const std::uint64_t id = answer.member.id();
+  Finding finding{
+      "keys-differ",
+      {answer.subject()},
+      fmt::format("The keys of {} differ from those of a majority, {}. ", answer.title(),
+                  answer.diverged() ? "so it refuses all clients" : "and it still serves them to its clients")};
+  if (answer.page.knows_repairs) {
+    finding.what += "Have the leader refill it. It may have writes that the others lack, so it keeps its old files.";
+    return offering(std::move(finding),
+                    {report.command(id).word("member").word("repair").word(argument_for(report, answer))},
+                    report.obstacle_to_replacement(answer));
+  }
   const base::ShellCommand replace =
       report.command(id).word("member").word("replace").word(argument_for(report, answer));
   const bool gives_snapshot = answer.status && !answer.without_login;
@@ -35,15 +46,10 @@ Finding wrong_keys(const ClusterReport& report, const MemberAnswer& answer) {
       gives_snapshot
           ? report.command_at({answer.endpoint}).word("snapshot").word("save").word("diverged-" + hex(id) + ".db")
           : base::ShellCommand(replace).word("--dry-run");
-  return offering(
-      {"keys-differ",
-       {answer.subject()},
-       fmt::format("The keys of {} differ from those of a majority, {}. It may have writes that the others "
-                   "lack, so {}. Then replace it, and start it with an empty data directory.",
-                   answer.title(),
-                   answer.diverged() ? "so it refuses all clients" : "and it still serves them to its clients",
-                   gives_snapshot ? "save its keys" : "keep a copy of its data directory")},
-      {first, replace}, report.obstacle_to_replacement(answer));
+  finding.what += fmt::format(
+      "It may have writes that the others lack, so {}. Then replace it, and start it with an empty data directory.",
+      gives_snapshot ? "save its keys" : "keep a copy of its data directory");
+  return offering(std::move(finding), {first, replace}, report.obstacle_to_replacement(answer));
 }
 
 Finding corruption_alarm(const ClusterReport& report, std::uint64_t named) {

@@ -51,6 +51,7 @@ void read_own_state(const MetricSample& sample, PageFacts& facts) {
   if (sample.name.starts_with("etcdpp_")) facts.program = "etcdpp";
   if (sample.name == "etcd_server_version" && facts.program.empty()) facts.program = "etcd";
   if (sample.name == "etcd_server_id") facts.id = id_in(sample, "server_id");
+  if (sample.name == "etcdpp_repair_refilling") facts.knows_repairs = true;
   if (sample.name == "etcdpp_time_seconds") facts.time_seconds = whole(sample);
   if (sample.name == "etcdpp_serving") {
     facts.explains_itself = true;

@@ -49,6 +49,7 @@ struct PageFacts {
   std::int64_t compact_revision = 0;
   std::optional<std::int64_t> time_seconds{};  ///< by its clock, since 1970
 
+  bool knows_repairs = false;  ///< `member repair` works for it
   bool scrub_found_damage = false;
   bool awaits_repair = false;  ///< it runs on with damaged files
   bool refilling = false;
