@@ -46,6 +46,7 @@ etcdpp_add_long_test(start_verdicts 6 [[tests/e2e/run start_verdicts --rounds 20
 etcdpp_add_long_test(full_disks 8 [[tests/e2e/run full_disks --all]])
 etcdpp_add_long_test(full_disks_ext4 10 [[tests/e2e/run full_disks --all --file-system ext4]])
 etcdpp_add_long_test(damages 45 [[DAMAGES=200 tests/interop/run damages]])
+etcdpp_add_long_test(troubles 12 [[tests/troubles/generate.py $BIN --seeds 100]])
 etcdpp_add_long_test(soak 31 [[tests/interop/run soak]])
 etcdpp_add_long_test(migration 20 [[ETCDPPD=$BIN/etcdppd tests/interop/run migration]])
 etcdpp_add_long_test(access 6 [[ACCESS_CASES=20000 ACCESS_SEED=$RANDOM ETCDPPD=$BIN/etcdppd tests/interop/run access]])
