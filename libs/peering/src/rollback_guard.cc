@@ -77,8 +77,10 @@ std::string RollbackGuard::evidence_in(const PeerAnswer& answer) const {
   }
   raft::Term term = 0;
   raft::Index index = 0;
-  if (!(std::istringstream(answer.body) >> term >> index) || (term <= start_->term && index <= start_->last_index))
-    return {};
+  if (!(std::istringstream(answer.body) >> term >> index)) return {};
+  // An only voter elects itself before any message arrives, so the others may have heard of its present term.
+  const raft::Term own_term = std::max<raft::Term>(start_->term, ports_.member.term.load());
+  if (term <= own_term && index <= start_->last_index) return {};
   return fmt::format("this member was in term {} and had entry {}; its log ends at entry {}, in term {}", term, index,
                      start_->last_index, start_->term);
 }
