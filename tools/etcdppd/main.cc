@@ -98,7 +98,7 @@ std::string former_data_dir(base::Logger& logger) {
 }
 
 config::ZapLogger* fault_logger = nullptr;
-Restart* fault_restart = nullptr;  // null with --self-repair=off
+Restart* fault_restart = nullptr;  // null with --self-repair=off, and with flags that must not act twice
 
 void tell_fault(std::string_view what) {
   fault_logger->fatal("database cannot be used any more", {{"error", what}});
@@ -143,7 +143,8 @@ int main(int argc, char** argv) {
 
   // The database is mapped into memory. If one of its pages cannot be read from the disk, some thread gets a signal.
   fault_logger = logger->get();
-  if (command.config.self_repair != "off") fault_restart = &restart;
+  const bool forced = command.config.force_new_cluster || command.config.force_truncate_wal;
+  if (command.config.self_repair != "off" && !forced) fault_restart = &restart;
   backend::install_map_fault_handler({.tell = tell_fault});
 
 #ifdef ETCDPP_FAILPOINTS

@@ -29,8 +29,10 @@ std::string encode_finding(const repair::Finding& finding) {
 }
 
 std::function<void(const base::Error&)> restart_or_fail(const Server::Options& options) {
-  return [mode = options.config.self_repair, restart = options.on_restart,
-          fail = options.on_failure](const base::Error& error) {
+  // The next run would obey these flags once more, and would repair nothing.
+  const bool forced = options.config.force_new_cluster || options.config.force_truncate_wal;
+  const std::string mode = forced ? std::string("off") : options.config.self_repair;
+  return [mode, restart = options.on_restart, fail = options.on_failure](const base::Error& error) {
     if (restart && mode != "off" && shows_damage(error)) restart({}, true);
     if (restart && mode == "replace" && error.code == raft::Errc::kLostEntries)
       restart(encode_finding({FindingKind::kRolledBack, error.message()}), true);
