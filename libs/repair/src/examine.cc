@@ -71,6 +71,7 @@ class Examiner {
                 .diverged = env_.exists(wal::member_directory(setting_.data_dir) + "/DIVERGED"),
                 .restored = was_restored(env_, setting_.data_dir)};
     judge_log(facts);
+    if (facts.obstacle == Reason::kNone && is_old_copy_of_log(facts)) facts.obstacle = Reason::kLogDirectoryAbsent;
     facts.database_damaged = finding_ == Kind::kDatabase || database_.unreadable ||
                              (!database_.exists && facts.log_damaged) ||
                              (finding_ == Kind::kUnclear && !facts.log_damaged && lacks_entries_after(database_.index));
@@ -128,6 +129,11 @@ class Examiner {
     if (!setting_.wal_dir.empty()) return env_.list(wal_dir_).value_or(none).empty();
     const auto names = env_.list(wal::member_directory(setting_.data_dir)).value_or(none);
     return std::ranges::find(names, "wal") != names.end() && !env_.list(wal_dir_);  // a link that leads nowhere
+  }
+
+  /// After a log was copied to another directory, a wrong --wal-dir finds one that is whole, but ends early.
+  bool is_old_copy_of_log(const Facts& facts) const {
+    return stored_ && stored_->wal_dir != setting_.wal_dir && log_ && log_->damage.empty() && !facts.end_of_log;
   }
 
   void judge_log(Facts& facts) const {

@@ -155,6 +155,12 @@ TEST_CASE("examine: what is no damage leads to no repair") {
     REQUIRE(written.env.remove_tree("/log"));
     CHECK(written.decision(setting).reason == Reason::kLogDirectoryAbsent);
   }
+  SUBCASE("an old copy of the log, without the --wal-dir of the last start") {
+    written.promises.wal_dir = "/log";
+    ++written.promises.term;
+    REQUIRE(PromiseFile::open(written.env, "/data").value()->write(written.promises));
+    CHECK(written.decision().reason == Reason::kLogDirectoryAbsent);
+  }
   SUBCASE("a permission") {
     written.env.on_call = [&](test::FaultEnv::Call, const std::string& path) {
       return path == written.segments.front() ? std::optional(std::errc::permission_denied) : std::nullopt;
