@@ -8,6 +8,9 @@
 namespace etcdpp::raft {
 
 namespace {
+/// After so many election timeouts without a leader, a node that is held back may be the only one that can be elected.
+constexpr int kTimeoutsHeldBack = 5;
+
 MessageType response_to(MessageType request) {
   return request == MessageType::kVote ? MessageType::kVoteResp : MessageType::kPreVoteResp;
 }
@@ -19,6 +22,7 @@ void Raft::draw_election_ticks() {
 
 void Raft::tick_election() {
   ++election_elapsed_;
+  if (election_elapsed_ / kTimeoutsHeldBack >= election_ticks_) held_back_ = false;
   if (!promotable() || election_elapsed_ < randomized_election_ticks_) return;
   election_elapsed_ = 0;
   if (const auto stepped = step({.type = MessageType::kHup, .from = id_}); !stepped)

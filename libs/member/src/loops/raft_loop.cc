@@ -41,7 +41,7 @@ void RaftLoop::tick() {
   node_.run([this] {
     const base::Instant now = ports_.clock.now();
     const base::Duration silence = now - std::exchange(last_tick_, now);
-    node_.raw().hold_back(ports_.member.diverged);
+    if (node_.raw().soft_state().lead != raft::kNone) node_.raw().hold_back(ports_.member.diverged);
     settle_moves(now);
     propose_unsent();
     if (node_.raw().soft_state().role != raft::Role::kLeader) return;
