@@ -26,6 +26,8 @@ constexpr base::Duration kLongestRest = 500ms;
 /// A log that is always slow must not stop the scrub, so there are only so many further rests.
 constexpr int kMostYields = 4;
 constexpr base::Duration kBeforeSecondRead = 100ms;
+/// A disk on the network may fail all reads while it changes its path.
+constexpr base::Duration kAfterIoError = 1min;
 constexpr base::Duration kAfterFailure = 10s;
 /// The wall clock may jump, or the machine may sleep, so a long wait looks at the clock again.
 constexpr base::Duration kLongestWait = 1min;
@@ -91,8 +93,10 @@ base::Result<> Scrubber::finish_pass() {
 
 template <typename Read>
 auto Scrubber::confirmed(Part part, const Read& read) -> decltype(read()) {
-  if (auto first = read(); first || !is_damage(first.error())) return first;
-  ETCDPP_TRY(rest(kBeforeSecondRead));
+  auto first = read();
+  if (first || !is_damage(first.error())) return first;
+  const bool may_be_outage = first.error().code == std::errc::io_error;
+  ETCDPP_TRY(rest(may_be_outage ? std::min(kAfterIoError, ports_.interval) : kBeforeSecondRead));
   auto second = read();
   if (second || !is_damage(second.error())) return second;
   damaged_ = true;
