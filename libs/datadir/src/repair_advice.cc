@@ -40,7 +40,7 @@ std::string repair_advice(const config::Config& config, repair::Reason reason, c
                    : "The last start had --wal-dir " + base::shell_word(found.promises.wal_dir) + ", so give that flag";
       return fmt::format(
           "Nothing is repaired, because the disk of {} may only not be mounted: mount it. If it is lost: {}",
-          config.effective_wal_dir(), by_hand);
+          found.facts.end_of_log ? config.effective_data_dir() : config.effective_wal_dir(), by_hand);
     case repair::Reason::kForeignFiles:
       return "Nothing is repaired, because the directory has files of etcd or of another member. If the right files "
              "are lost: " +

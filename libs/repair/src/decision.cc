@@ -34,6 +34,7 @@ Decision decide(const Facts& facts) {
   if (!local && !facts.has_other_voters) return refuse(Reason::kOnlyVoter);
   if (!facts.highest_term) {
     if (facts.mode != Mode::kReplace || facts.restored) return refuse(Reason::kPromisesUnknown);
+    if (facts.voters == 2) return refuse(Reason::kNoMajority);
     if (!facts.room_for_database || !facts.room_for_log) return refuse(Reason::kNoRoom);
     return {.action = Action::kNewId};
   }

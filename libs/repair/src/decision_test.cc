@@ -52,6 +52,8 @@ TEST_CASE("decision: a member that does not know its promises gets a new id only
   CHECK(decide(facts).reason == Reason::kPromisesUnknown);
   facts.mode = Mode::kReplace;
   CHECK(decide(facts).action == Action::kNewId);
+  facts.voters = 2;
+  CHECK(decide(facts).reason == Reason::kNoMajority);
   facts.restored = true;
   CHECK(decide(facts).reason == Reason::kPromisesUnknown);
 }

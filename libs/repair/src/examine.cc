@@ -110,7 +110,7 @@ class Examiner {
   }
 
   Reason obstacle() const {
-    if (!log_ && log_may_be_elsewhere()) return Reason::kLogDirectoryAbsent;
+    if (log_ ? data_may_be_elsewhere() : log_may_be_elsewhere()) return Reason::kLogDirectoryAbsent;
     std::vector<wal::Metadata> owners;
     if (stored_) owners.push_back({stored_->member_id, stored_->cluster_id});
     if (log_ && log_->owner) owners.push_back(*log_->owner);
@@ -129,6 +129,11 @@ class Examiner {
     if (!setting_.wal_dir.empty()) return env_.list(wal_dir_).value_or(none).empty();
     const auto names = env_.list(wal::member_directory(setting_.data_dir)).value_or(none);
     return std::ranges::find(names, "wal") != names.end() && !env_.list(wal_dir_);  // a link that leads nowhere
+  }
+
+  /// If only the log's own disk is mounted, the promises are missing together with the database.
+  bool data_may_be_elsewhere() const {
+    return !setting_.wal_dir.empty() && !stored_ && !database_.unreadable && database_.index == 0;
   }
 
   /// After a log was copied to another directory, a wrong --wal-dir finds one that is whole, but ends early.

@@ -161,6 +161,10 @@ TEST_CASE("examine: what is no damage leads to no repair") {
     REQUIRE(PromiseFile::open(written.env, "/data").value()->write(written.promises));
     CHECK(written.decision().reason == Reason::kLogDirectoryAbsent);
   }
+  SUBCASE("an absent data directory beside a --wal-dir") {
+    const Setting setting{.data_dir = "/unmounted", .wal_dir = kLog, .names_others = true};
+    CHECK(written.decision(setting, Finding::Kind::kDatabase).reason == Reason::kLogDirectoryAbsent);
+  }
   SUBCASE("a permission") {
     written.env.on_call = [&](test::FaultEnv::Call, const std::string& path) {
       return path == written.segments.front() ? std::optional(std::errc::permission_denied) : std::nullopt;
