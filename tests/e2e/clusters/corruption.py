@@ -95,8 +95,10 @@ def write_entries(members):
 def comparison_of_results():
     """Without any flag: the same request changes one member in another way than the others."""
     with divided() as members:
-        told = members.report()["problems"]
-        check("status sees the difference before any member does", len(told) == 1 and told[0]["what"].startswith(f"The keys of {WRONG} differ"), told)
+        members.await_report(
+            "status sees the difference before any member does",
+            lambda told: len(told) == 1 and told[0]["what"].startswith(f"The keys of {WRONG} differ"),
+        )
         # Members compare what has changed between two of their sums, and they make a sum after each 16 entries.
         write_entries(members)
         code, out, said = members.run(CTL, "txn", stdin=b'value("color") = "red"\n\nput shape round\n\nput other square\n\n')
@@ -131,7 +133,7 @@ def fails_health_checks(member):
 
 def way_back(members):
     wait_until("the others have a leader", members.leader)
-    told = members.report()["problems"]
+    told = members.await_report("one command is left", lambda told: len(told) == 1 and told[0]["commands"])["problems"]
     if not check("status names the member, and a command", len(told) == 1 and "refuses all clients" in told[0]["what"] and told[0]["commands"], told):
         return
     check("it may be replaced, although it runs", members.run(CTL, "member", "replace", "--dry-run", WRONG)[0] == 0)

@@ -275,11 +275,15 @@ def malformed_urls(members):
 
 def status_at_a_glance(members):
     """`status` finds all members through one of them, and says what to do when one is lost."""
+    members.await_report("all members are connected", lambda told: not told)
     code, out, err = members.run(CTL, "status", endpoints=members.endpoints[:1])
     check("a cluster that is well", code == 0 and out.endswith("\nThe cluster is well.\n") and out.count("follower") == 2, out + err)
     lost = members.all["m3"]
     lost.end(kill=True)
     wait_until("the others have a leader", lambda: members.run(CTL, "put", "b", "1", endpoints=members.endpoints[:2])[0] == 0)
+    members.await_report(
+        "they miss it", lambda told: [one["id"] for one in told] == ["member-stopped"], endpoints=members.endpoints[:2]
+    )
     code, out, err = members.run(CTL, "status", "-w", "json", endpoints=members.endpoints[:2])
     told = json.loads(out)
     check_equal("one member is lost", (code, [member["role"] for member in told["members"]].count("no answer"), len(told["problems"])), (1, 1, 1))

@@ -24,6 +24,10 @@ def ids_of(members, *flags, endpoints=None):
     return [problem["id"] for problem in members.report(*flags, endpoints=endpoints)["problems"]]
 
 
+def begins_with(identifier):
+    return lambda problems: problems and problems[0]["id"] == identifier
+
+
 def stranger_at(port, asked):
     """A web server that agrees to everything with an empty object, but forbids the streams and messages of raft."""
 
@@ -90,14 +94,16 @@ def room_with_a_learner(members):
     voter = members.all["m1"]
     wait_until("the cluster is full", lambda: voter.ctl("put", "big", stdin=b"x" * 400_000)[0] != 0, seconds=60)
     endpoints = [f"127.0.0.1:{member.port}" for member in (learner, voter)]
-    told = members.report(endpoints=endpoints)
+    wait_until("the alarm is raised", lambda: "NOSPACE" in voter.ctl("alarm", "list")[1])
+    told = members.await_report("status names the history", begins_with("quota-history"), endpoints=endpoints)
     check_equal("the programs", [member.get("program") for member in told["members"]], ["etcdpp", "etcdpp"])
     code, said = members.paste(" && ".join(told["problems"][0]["commands"]))
     check("the printed command makes room", code == 0 and "m2 is a learner" in said and "is cleared" in said, said)
     check_equal("writes are accepted", voter.ctl("put", "a", "b"), (0, "OK\n"))
     wait_until("only the promotion is left", lambda: len(members.report()["problems"]) == 1, detail=members.report)
     wait_until("it is offered", lambda: "promote" in str(members.report()["problems"]), detail=members.report)
-    code, said = members.paste(members.report(endpoints=endpoints)["problems"][0]["commands"][0])
+    told = members.await_report("also at the learner's endpoint", begins_with("learner-ready"), endpoints=endpoints)
+    code, said = members.paste(told["problems"][0]["commands"][0])
     check("the printed promotion passes over the learner's endpoint", code == 0, said)
 
 
@@ -119,8 +125,8 @@ def keys_fill_the_quota(members):
     names = (f"/large/{n}" for n in itertools.count())
     wait_until("the quota is full", lambda: member.ctl("put", next(names), stdin=b"x" * 400_000)[0] != 0, seconds=60)
     wait_until("the alarm is raised", lambda: "NOSPACE" in member.ctl("alarm", "list")[1])
-    first = members.report()["problems"][0]
-    check("status names the keys", (first["id"], first["commands"]) == ("quota-keys", []), first)
+    first = members.await_report("status names the keys", begins_with("quota-keys"))["problems"][0]
+    check_equal("it prints no command", first["commands"], [])
     code, said = member.ctl("make-room")
     check("make-room names the prefix, and fails", code == 1 and '"/large/"' in said and "delete keys" in said, said)
     member.end()
@@ -154,8 +160,11 @@ def main():
     expiring_certificate()
     with Members(CTL, SERVER, count=1, flags={"--quota-backend-bytes": 3_000_000}) as small:
         with Members(CTL, SERVER, flags={"--corrupt-check-time": "200ms"}) as members:
-            told = members.report(endpoints=members.endpoints + small.endpoints)["problems"]
-            check("an endpoint of another cluster", len(told) == 1 and "another cluster" in told[0]["what"], told)
+            members.await_report(
+                "an endpoint of another cluster",
+                lambda told: len(told) == 1 and "another cluster" in told[0]["what"],
+                endpoints=members.endpoints + small.endpoints,
+            )
             wrong_address(members)
             stranger_ends_nobody(members)
             without_majority(members)

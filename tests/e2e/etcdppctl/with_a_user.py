@@ -138,7 +138,8 @@ def through_a_lost_member(members):
 
 
 def replace(members):
-    problems = run(members, f"status -w json --command-timeout 2s --user root --password {SECRET}", code=1)
+    members.await_report("the others miss it", lambda told: "member-stopped" in [one["id"] for one in told], ROOT)
+    problems = run(members, f"status -w json --user root --password {SECRET}", code=1)
     check("the stopped member is found", '"member-stopped"' in problems and SECRET not in problems, problems)
     replacement = ("member", "replace", "m1", "--command-timeout=2s", ROOT)
     wait_until(

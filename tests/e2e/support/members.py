@@ -86,6 +86,18 @@ class Members:
         """What `etcdppctl status` says, as JSON."""
         return json.loads(self.run(self.ctl, "status", "-w", "json", *flags, endpoints=endpoints)[1])
 
+    def await_report(self, what, is_wanted, *flags, endpoints=None):
+        """Waits for a report whose problems are wanted, and returns the last one. Members notice a start or an end of
+        another one only after a moment."""
+        reports = []
+
+        def arrived():
+            reports.append(self.report(*flags, endpoints=endpoints))
+            return is_wanted(reports[-1]["problems"])
+
+        wait_until(what, arrived, detail=lambda: reports[-1]["problems"])
+        return reports[-1]
+
     def status(self):
         """What `endpoint status` says of each member, as JSON."""
         code, out, _ = self.run(self.ctl, "endpoint", "status", "-w", "json")
