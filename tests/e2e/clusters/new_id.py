@@ -30,6 +30,13 @@ def listed(members):
     return {member.get("name"): member for member in json.loads(out)["members"]} if code == 0 else {}
 
 
+def await_list(members):
+    """An election can let a request for the list fail."""
+    lists = []
+    wait_until("the members can be listed", lambda: lists.append(listed(members)) or lists[-1])
+    return lists[-1]
+
+
 def id_of(member):
     return int(member.call("/v3/maintenance/status", {})["header"]["member_id"])
 
@@ -51,11 +58,10 @@ def comes_back(members, name, old):
     wait_until(f"{name} is back", lambda: BACK in member.log() or member.process.poll() is not None, 120, member.log)
     if not check("it runs", member.process.poll() is None, member.log()):
         end()
-    wait_until("the members can be listed", lambda: listed(members))
     check("it has a new id", id_of(member) != old)
     check_equal(
         "there are three voters",
-        sorted(n for n, m in listed(members).items() if not m.get("isLearner")),
+        sorted(n for n, m in await_list(members).items() if not m.get("isLearner")),
         list(members.all),
     )
     wait_until("it has the keys", lambda: member.ctl("get", "first", "--print-value-only") == (0, "value\n"))
@@ -85,7 +91,7 @@ def nobody_asks_for_another(members):
     def answers(wish):
         return [post(name, json.dumps(wish)) for name in members.all]
 
-    before, wish = listed(members), wish_of(members, "m3")
+    before, wish = await_list(members), wish_of(members, "m3")
     wait_until(
         "a wish that its member does not confirm is refused",
         lambda: any("no confirmation" in text for _, text in answers(wish)),
@@ -100,7 +106,7 @@ def nobody_asks_for_another(members):
     check_equal("and one of another cluster", {status for status, _ in answers(wish | {"cluster_id": 1})}, {412})
     for body in ("", "[", json.dumps(wish | {"peer_urls": ["nonsense"]}), json.dumps(wish | {"old_id": "x"})):
         check_equal("and nonsense", post("m1", body)[0], 400)
-    check_equal("the members are the same", listed(members), before)
+    check_equal("the members are the same", await_list(members), before)
 
 
 def emptied(members, flags):
@@ -126,6 +132,8 @@ def emptied(members, flags):
         member.log,
     )
     member.await_ready()
+    # If only the leader knew of the promotion, the others could not elect another one.
+    wait_until("it knows that", lambda: metric(member, "etcdpp_replacement_in_progress") == 0, detail=member.log)
 
 
 def crash_after_the_removal(members, flags):

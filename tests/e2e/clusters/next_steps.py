@@ -66,7 +66,7 @@ def rolled_back_and_replaced():
                 break
             stop(members)
         for _ in range(9):
-            members[0].call("/v3/kv/put", {"key": "bmV3"})
+            wait_until("a put of the new history", lambda: "header" in members[0].call("/v3/kv/put", {"key": "bmV3"}))
 
         said = refusal("another history", cluster.start("m3"), "older copies", "keep it")
         os.rename(cluster.directory("m3"), cluster.directory("m3.kept"))
