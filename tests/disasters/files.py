@@ -76,8 +76,11 @@ def records(directory):
     """The whole records of the log, which may be growing or absent."""
     if not (path := segment(directory)):
         return []
-    with path.open("rb") as file:
-        data = file.read(LOG_BYTES)
+    try:
+        with path.open("rb") as file:
+            data = file.read(LOG_BYTES)
+    except FileNotFoundError:  # A repair has just set it aside.
+        return []
     found, at = [], 0
     while length := int.from_bytes(data[at : at + 7], "little"):
         end = at + 8 + length + -length % 8
