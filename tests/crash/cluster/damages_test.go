@@ -126,8 +126,9 @@ func (d *decay) round() {
 	if when != "while it runs" {
 		d.must(m.End(pick(d.random, syscall.SIGKILL, syscall.SIGTERM)))
 	}
-	logged := len(d.logOf(m))
 	what, forgets := d.damage(m, !m.Running())
+	// A scrub that has ended before the damage must not count.
+	logged := len(d.logOf(m))
 	if when == "during its repair too" {
 		ready := m.Launch()
 		d.wait(pick(d.random, 100*time.Millisecond, time.Second, 3*time.Second))
