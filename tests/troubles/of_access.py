@@ -59,6 +59,8 @@ class AnyLogin(AnySetting):
 
 
 class NoLogin(AnyLogin):
+    # As in etcd, a client with a certificate may ask for the status without a login.
+    needs = {"users": "simple", "tls": False}
     causes = {"login-needed": ""}
 
     def wrong(self):

@@ -263,7 +263,9 @@ class World(contextlib.ExitStack):
 
     def await_service(self):
         for member in self.members:
-            await_that(f"{member.name} serves", member.serves)
+            await_that(f"{member.name} serves", lambda m=member: m.serves() or not m.runs())
+            if not member.runs():
+                raise Wrong("a sound member has ended", f"{member.name}, code {member.process.returncode}")
 
     def ask(self, method, **request):
         """The answer of the first member that gives one."""
