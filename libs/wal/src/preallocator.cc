@@ -89,6 +89,8 @@ base::Result<bool> Preallocator::zeros_are_quicker(const base::Clock& clock) {
     if (files[i]) static_cast<void>(env_.remove(paths[i]));
   }
   ETCDPP_TRY(measured);
+  // A paused thread may have used up the time before the first round.
+  if (times[0].empty()) return false;
   for (auto& each : times) std::sort(each.begin(), each.end());
   const base::Duration allocated = times[0][times[0].size() / 2];
   const base::Duration zeros = times[1][times[1].size() / 2];
