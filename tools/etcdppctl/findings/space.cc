@@ -21,6 +21,15 @@ bool has_ample_room(const ClusterReport& report, std::int64_t bytes, std::int64_
   return quota <= 0 || bytes <= quota - std::max(quota / 5, largest_key_bytes(report));
 }
 
+/// What the present keys take, with the slack of their pages. After a compaction, etcd counts the freed pages as used
+/// until its next commits, and none come during an alarm.
+std::int64_t present_bytes(const ClusterReport& report, const MemberAnswer& answer) {
+  constexpr std::int64_t kMostSlackFactor = 4;
+  const std::int64_t rest = answer.status->dbsizeinuse() - history_bytes(report, answer);
+  if (answer.page.program == "etcdpp" || report.keys->has_history || !report.keys->error.empty()) return rest;
+  return std::min(rest, kMostSlackFactor * report.keys->bytes);
+}
+
 using RoomTest = bool (*)(const ClusterReport&, std::int64_t bytes, std::int64_t quota);
 
 Remedy mildest_remedy(const ClusterReport& report, const MemberAnswer& answer, RoomTest is_enough) {
@@ -29,7 +38,8 @@ Remedy mildest_remedy(const ClusterReport& report, const MemberAnswer& answer, R
   if (is_enough(report, counted_bytes(answer), quota)) return Remedy::kNone;
   if (is_enough(report, in_use, quota)) return Remedy::kDefragment;
   if (!report.keys) return Remedy::kUnknown;
-  if (!is_enough(report, in_use - history_bytes(report, answer), quota)) return Remedy::kFewerKeys;
+  if (!is_enough(report, present_bytes(report, answer), quota)) return Remedy::kFewerKeys;
+  if (!report.keys->has_history) return Remedy::kDefragment;
   return report.keys->error.empty() ? Remedy::kCompact : Remedy::kUnknown;
 }
 
@@ -50,7 +60,7 @@ std::string contents_text(const ClusterReport& report, const MemberAnswer& answe
   const KeySizes& keys = *report.keys;
   const std::int64_t history = history_bytes(report, answer);
   std::string text =
-      fmt::format(" Present keys take {}, and the history {}.", size_text(answer.status->dbsizeinuse() - history),
+      fmt::format(" Present keys take {}, and the history {}.", size_text(present_bytes(report, answer)),
                   history > 0 ? (keys.history_bytes ? "" : "up to ") + size_text(history) : "nothing");
   if (!keys.error.empty())
     text = fmt::format(" The keys could not all be measured ({}){}.", keys.error,
