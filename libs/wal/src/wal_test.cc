@@ -377,6 +377,17 @@ TEST_CASE("wal: where written zeros sync quicker than allocated blocks, segments
   }
 }
 
+TEST_CASE("wal: a probe of the disk that has no time for one round chooses allocated blocks") {
+  struct LeapingClock final : base::Clock {
+    base::Instant now() const override { return base::Instant(elapsed += std::chrono::seconds(1)); }
+    std::int64_t wall_milliseconds() const override { return 0; }
+    mutable base::Duration elapsed{};
+  };
+  FaultEnv env;
+  REQUIRE(env.make_directories(kDir));
+  CHECK_FALSE(wal::Preallocator(env, kDir, 3 << 20).probe(LeapingClock()));
+}
+
 TEST_CASE("wal: release keeps the segment that the index is in") {
   FaultEnv env;
   wal::Options options;
