@@ -249,6 +249,22 @@ def cluster():
     }
 
 
+def only_voter_keeps_its_id():
+    """It elects itself at each start, before any other member can tell it its term."""
+    with Members(CTL, SERVER, count=1, flags={"--self-repair": "replace"}) as members:
+        _, port, flags = members.add_learner("m2")
+        members.all["m2"] = members.start("m2", flags, port)
+        members.all["m2"].await_ready()
+        old = id_of(members.all["m1"])
+        members.all["m1"].end()
+        voter = members.restart("m1")
+        voter.await_ready()
+        put(members, "later")
+        learner = members.all["m2"]
+        wait_until("the learner has the key", lambda: "value" in learner.ctl("get", "later", "--consistency=s")[1])
+        check_equal("the only voter keeps its id", id_of(voter), old)
+
+
 def main():
     members, flags = cluster()
     with members:
@@ -263,6 +279,7 @@ def main():
             put(members, f"key{i}")
         restored(members, flags)
         users_without_tls(members, flags)
+    only_voter_keeps_its_id()
     end()
 
 
