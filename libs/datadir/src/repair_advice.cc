@@ -29,7 +29,7 @@ std::string way_by_hand(const config::Config& config, const repair::Examination&
 }  // namespace
 
 std::string repair_advice(const config::Config& config, repair::Reason reason, const repair::Examination& found) {
-  const std::string by_hand = way_by_hand(config, found);
+  std::string by_hand = way_by_hand(config, found);
   switch (reason) {
     case repair::Reason::kNone:
       return "Next step: " + by_hand;

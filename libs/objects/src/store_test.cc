@@ -40,7 +40,7 @@ struct Stores {
     }
     if (port.empty()) return *store;
     const auto settings = [&port](const std::string& host) {
-      return Settings{.s3 = parse_endpoint("http://" + host + ':' + port).value()};
+      return Settings{.s3 = parse_endpoint("http://" + host + ':' + port)};
     };
     SUBCASE("a bucket in the path") {
       store = open_bucket(parse_location(place).value(), settings("127.0.0.1"), make_http(""), options);

@@ -96,7 +96,7 @@ base::Result<std::unique_ptr<PromiseFile>> PromiseFile::open(base::Env& env, con
 
 base::Result<> PromiseFile::write(Promises promises) {
   promises_ = std::move(promises);
-  const base::Result<> written = write_files();
+  base::Result<> written = write_files();
   if (written || !base::is_no_space(written.error()) || promises_->floor || promises_->underway) return written;
   file_.reset();
   if (!env_.exists(promises_path(data_dir_))) return {};

@@ -12,7 +12,7 @@ namespace etcdpp::server {
 namespace {
 
 std::string advice_for_listening(std::error_code error, const config::Url& url, const std::string& flag) {
-  const std::string where = " (" + flag + ")";
+  std::string where = " (" + flag + ")";
   if (error == std::errc::address_in_use) {
     if (url.unix_socket()) return where + "; a file that is no socket has that path, so choose another one";
     return where + "; stop the program that `ss -ltnp 'sport = :" + std::to_string(url.port()) +

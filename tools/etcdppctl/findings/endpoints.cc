@@ -37,6 +37,7 @@ void look_at_silent_endpoint(const ClusterReport& report, const EndpointAnswer& 
 
 Finding nobody_answers(const ClusterReport& report) {
   std::vector<std::string> endpoints;
+  endpoints.reserve(report.given.size());
   for (const EndpointAnswer& answer : report.given) endpoints.push_back(answer.endpoint);
   const auto any = [&](Obstacle obstacle) {
     return std::ranges::find(report.given, obstacle, &EndpointAnswer::obstacle) != report.given.end();
