@@ -28,6 +28,8 @@ class AnyRefusal(Trouble):
 
     takes_voter = silences = mute = True
     causes = {"member-stopped": ""}
+    # Without a login, the victim's endpoint is unknown, and a member of etcd does not tell why it misses a peer.
+    effects = ("member-unreachable",)
     advice = START
     # The words of the refusal for the cause, and for the step that `correct` takes.
     cause = step = None

@@ -204,6 +204,13 @@ std::vector<Trouble> troubles_of_members() {
          r.given = {m(r, 1)};
          r.members.clear();
        }},
+      {{"peer-link", "member-cut-off", "member-not-serving"},
+       [](Report& r) {
+         cut(r, 2, kOwnCertificateRefused), cut(r, 3, kOwnCertificateRefused);
+         lose_leader(m(r, 1)), only_page(m(r, 1), kLoginWaits);
+         r.given = {m(r, 1)};
+         r.members.clear();
+       }},
       {{"login-refused", "member-stopped"},
        [](Report& r) {
          stop(r, 3), only_page(m(r, 1), kLoginRefused);
@@ -264,7 +271,7 @@ std::vector<Trouble> troubles_of_data() {
       {{"keys-differ"}, [](Report& r) { m(r, 3).hash->set_hash(6); }, replacement},
       {{"keys-differ"},
        [](Report& r) { m(r, 3).page.diverged = m(r, 3).page.knows_repairs = true; },
-       {"ctl given member repair m3"}},
+       {replacement.front(), "ctl given member repair m3"}},
       {{"keys-differ"},
        [](Report& r) { m(r, 3).page.diverged = true, m(r, 3).member.set_name("m 3"), only_page(m(r, 3), kRefusal); },
        {"ctl given member replace 'm 3' --dry-run", "ctl given member replace 'm 3'"}},

@@ -33,23 +33,20 @@ Finding wrong_keys(const ClusterReport& report, const MemberAnswer& answer) {
       {answer.subject()},
       fmt::format("The keys of {} differ from those of a majority, {}. ", answer.title(),
                   answer.diverged() ? "so it refuses all clients" : "and it still serves them to its clients")};
-  if (answer.page.knows_repairs) {
-    finding.what += "Have the leader refill it. It may have writes that the others lack, so it keeps its old files.";
-    return offering(std::move(finding),
-                    {report.command(id).word("member").word("repair").word(argument_for(report, answer))},
-                    report.obstacle_to_replacement(answer));
-  }
-  const base::ShellCommand replace =
-      report.command(id).word("member").word("replace").word(argument_for(report, answer));
+  const bool refills = answer.page.knows_repairs;
   const bool gives_snapshot = answer.status && !answer.without_login;
+  finding.what +=
+      fmt::format("It may have writes that the others lack, so {}. Then {}.",
+                  gives_snapshot ? "save its keys" : "keep a copy of its data directory",
+                  refills ? "have the leader refill it" : "replace it, and start it with an empty data directory");
+  const base::ShellCommand cure =
+      report.command(id).word("member").word(refills ? "repair" : "replace").word(argument_for(report, answer));
   const base::ShellCommand first =
       gives_snapshot
           ? report.command_at({answer.endpoint}).word("snapshot").word("save").word("diverged-" + hex(id) + ".db")
-          : base::ShellCommand(replace).word("--dry-run");
-  finding.what += fmt::format(
-      "It may have writes that the others lack, so {}. Then replace it, and start it with an empty data directory.",
-      gives_snapshot ? "save its keys" : "keep a copy of its data directory");
-  return offering(std::move(finding), {first, replace}, report.obstacle_to_replacement(answer));
+      : refills ? hash_command(report)
+                : base::ShellCommand(cure).word("--dry-run");
+  return offering(std::move(finding), {first, cure}, report.obstacle_to_replacement(answer));
 }
 
 Finding corruption_alarm(const ClusterReport& report, std::uint64_t named) {

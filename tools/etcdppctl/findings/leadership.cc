@@ -30,6 +30,12 @@ bool were_tried(const ClusterReport& report, const std::vector<const MemberAnswe
          std::ranges::count_if(report.given, is_silence, &EndpointAnswer::obstacle) >= std::ssize(missing);
 }
 
+bool hears_too_few(const ClusterReport& report, const MemberAnswer& answer) {
+  const auto heard = [&](const MemberAnswer& other) { return answer.page.hears(other.member.id()); };
+  return answer.page.explains_itself &&
+         static_cast<std::size_t>(std::ranges::count_if(report.members, heard)) + 1 < report.needed();
+}
+
 Finding alone(const MemberAnswer& answer) {
   return {"member-cut-off",
           {answer.subject()},
@@ -66,6 +72,9 @@ void look_at_leadership(const ClusterReport& report, Findings& found) {
   }
   const auto speaking = static_cast<std::size_t>(std::ranges::count_if(
       report.members, [](const MemberAnswer& answer) { return answer.speaks() && !answer.member.islearner(); }));
+  // The others have not been asked, and may have a leader.
+  if (!report.lists_members() && speaking == 1 && hears_too_few(report, report.members.front()))
+    return found.push_back(alone(report.members.front()));
   found.push_back({"no-leader",
                    {},
                    fmt::format("The cluster has no leader{}, although enough members may run. An election takes a "
