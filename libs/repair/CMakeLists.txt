@@ -1,7 +1,7 @@
 etcdpp_add_library(repair
   SOURCES src/decision.cc src/errc.cc src/examine.cc src/promises.cc src/promises_codec.cc src/set_aside.cc
   DEPS etcdpp::base etcdpp::raft etcdpp::wal
-  PRIVATE_DEPS etcdpp::backend nlohmann_json::nlohmann_json)
+  PRIVATE_DEPS etcdpp::backend $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 
 etcdpp_add_test(repair_test
   SOURCES src/decision_test.cc src/examine_test.cc src/promises_test.cc
