@@ -75,7 +75,8 @@ class RawNode {
   bool may_campaign_alone() const;
   /// While `held` is true, this node begins no election, not even on MsgTimeoutNow, unless it is the only voter. It votes
   /// and acknowledges as usual. A candidate gives up; a leader goes on until the caller transfers the leadership. This is
-  /// for a node whose log is sound, but whose application should not lead. A restart forgets it.
+  /// for a node whose log is sound, but whose application should not lead. It ends by itself after five election
+  /// timeouts without a leader, because this log may be the only one that can win. A restart forgets it.
   void hold_back(bool held);
 
   /// Proposes one entry. A leader appends it to its log, and a follower forwards it. kProposalDropped means that no
