@@ -13,9 +13,11 @@ namespace {
 /// These times are those of a quick network. The measured delays are added to them.
 constexpr base::Duration kTurn = std::chrono::milliseconds(30);
 constexpr base::Duration kPreVoting = std::chrono::milliseconds(100);
-/// A new attempt cancels an election, so it must wait for the two syncs of a vote, also on a disk that has just become
+/// A new attempt cancels an election, so it must wait for the syncs of a vote, also on a disk that has just become
 /// slow.
 constexpr base::Duration kVoting = std::chrono::milliseconds(300);
+/// A vote syncs the log, and then both copies of the promises.
+constexpr int kSyncsOfVote = 3;
 
 }  // namespace
 
@@ -38,9 +40,11 @@ base::Instant Succession::begin(base::Duration sync) {
   votes_ = status.is_voter();
   term_ = raft_.term();
   travel_ = 2 * (round_trip + sync);
+  const base::Duration votes_travel = 2 * (round_trip + kSyncsOfVote * sync);
+  voting_ = kVoting + votes_travel;
   next_attempt_ = now + earlier * (kTurn + round_trip);
   quiet_until_ = {};
-  until_ = now + election_timeout_ + travel_;
+  until_ = now + election_timeout_ + votes_travel;
   for (EarlyRequest& early : std::exchange(early_requests_, {})) {
     // A candidate that still tries would have repeated an older request.
     if (early.arrived + kPreVoting + travel_ < now || !weigh_rival(early.message)) continue;
@@ -98,7 +102,7 @@ bool Succession::step() {
   const base::Instant now = clock_.now();
   running_ = under_way() && now < until_;
   if (!running_ || !votes_) return false;
-  if (std::exchange(term_, raft_.term()) != raft_.term()) keep_quiet_for(kVoting + travel_);
+  if (std::exchange(term_, raft_.term()) != raft_.term()) keep_quiet_for(std::exchange(voting_, 2 * voting_));
   const bool due = now >= next_attempt_;
   if (due) {
     raft_.campaign_with_pre_vote();

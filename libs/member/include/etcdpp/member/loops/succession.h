@@ -65,6 +65,7 @@ class Succession {
   bool votes_ = false;       // false for a learner
   raft::Term term_ = 0;      // a higher one shows that somebody has begun to ask for real votes
   base::Duration travel_{};  // what the network and the disks add to one round of an election, with a reserve
+  base::Duration voting_{};  // the time that the next election gets; each one that fails doubles it
   base::Instant next_attempt_{};
   base::Instant quiet_until_{};  // somebody else may be winning until then
   base::Instant alarm_{};        // the last argument of wake_at()
