@@ -196,11 +196,10 @@ Outcome Cluster::run() {
   if (world_.violations.empty()) check(repaired);
 
   const History& history = world_.history;
-  std::uint64_t lives = 0, snapshots = 0, watch_events = 0, unseen = 0;
+  std::uint64_t lives = 0, snapshots = 0, watch_events = 0;
   for (const auto& machine : machines_) {
     lives += machine->lives();
     snapshots += machine->snapshots().taken();
-    unseen += machine->repairs().files().unseen();
   }
   for (const Watch& watch : history.watches) watch_events += watch.events.size();
   const auto acknowledged = static_cast<std::uint64_t>(std::ranges::count_if(history.writes, &Write::answered));
@@ -220,7 +219,6 @@ Outcome Cluster::run() {
            {"reads", history.reads.size()},
            {"watch events", watch_events},
            {"damages", world_.repairs.damages},
-           {"outdated sectors that pass the verification (undone)", unseen},
            {"replays", world_.repairs.replays},
            {"rewritten logs", world_.repairs.rewritten_logs},
            {"refills", world_.repairs.refills},

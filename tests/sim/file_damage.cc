@@ -22,8 +22,6 @@ namespace {
 
 constexpr std::size_t kSector = 512;
 constexpr std::size_t kLargeSector = 4096;
-/// LMDB's first two pages. If one is outdated, the database is that of an earlier commit, which is sound.
-constexpr std::size_t kMetaPages = 2 * kLargeSector;
 
 bool is_segment(const std::string& path) {
   return path.ends_with(".wal");
@@ -49,23 +47,6 @@ std::string sector_of(std::string_view bytes, std::size_t at, std::size_t size) 
   std::string sector(bytes.substr(std::min(at, bytes.size()), size));
   sector.resize(size);
   return sector;
-}
-
-/// All rows of a database, or nothing if a page or a checksum shows damage.
-std::optional<std::string> verified_rows(base::Env& env, const std::string& path) {
-  const auto file = backend::DatabaseFile::open(env, path);
-  if (!file || !(*file)->pages().verify()) return {};
-  std::string rows;
-  bool intact = true;
-  const auto add = [&](const backend::DatabaseFile::FileRow& row) -> base::Result<> {
-    intact = intact && row.intact;
-    rows.append(row.key).append(row.value);
-    return {};
-  };
-  for (const backend::Bucket bucket : backend::kBuckets) {
-    if (!(*file)->scan_bucket(bucket, add) || !intact) return {};
-  }
-  return rows;
 }
 
 }  // namespace
@@ -195,17 +176,8 @@ std::optional<repair::Finding> FileDamage::inflict(base::Env& env, Damage damage
     std::string bytes = files.at(path);
     what = damage_bytes(files, path, bytes, damage, random);
     if (what.empty()) return {};
-    const bool may_hide = path == database &&
-                          (damage == Damage::kOutdatedSector || damage == Damage::kMisplacedSector) &&
-                          bytes.compare(0, kMetaPages, files.at(path), 0, kMetaPages) == 0;
-    const std::optional<std::string> rows = may_hide ? verified_rows(env, path) : std::nullopt;
     // All of it is written, so that the seal after the damage is durable.
     write_whole_file(env, path, bytes);
-    if (const auto now = may_hide ? verified_rows(env, path) : std::nullopt; now && now != rows) {
-      ++unseen_;
-      write_whole_file(env, path, files.at(path));
-      return {};
-    }
   }
   const Kind kind = is_segment(path) ? Kind::kLog : path == database ? Kind::kDatabase : Kind::kUnclear;
   promises_hit_ |= kind == Kind::kUnclear;

@@ -46,8 +46,6 @@ class FileDamage {
 
   /// Returns what a scrub would say, or nothing if the files offer no place for this damage.
   std::optional<repair::Finding> inflict(base::Env& env, Damage damage, base::Random& random);
-  /// How often older rows have passed the verification.
-  std::uint64_t unseen() const { return unseen_; }
   /// Undoes kOlderDirectory.
   void restore_newer_directory(base::Env& env) { replace_directory(env, newer_); }
 
@@ -66,7 +64,6 @@ class FileDamage {
   const config::Config& config_;
   Files older_;
   Files newer_;
-  std::uint64_t unseen_ = 0;
   bool promises_hit_ = false;
   bool segment_lost_ = false;
 };

@@ -4,6 +4,7 @@
 
 #include "row_format.h"
 #include "row_parts.h"
+#include "row_sum.h"
 #include "unfinished_database.h"
 
 namespace etcdpp::backend {
@@ -84,11 +85,11 @@ class RowFeed {
   base::Result<> fine_;
 };
 
-base::Result<> verify(base::Env& env, const std::string& path, RowFeed* rows) {
+base::Result<> verify(base::Env& env, const std::string& path, RowFeed* rows, RowSum& sum) {
   ETCDPP_ASSIGN(const auto pages, PageReader::open(env, path));
-  if (!rows) return pages->verify(row_is_whole);
   return pages->verify(row_is_whole, [&](std::string_view tree, std::uint64_t page, base::BytesView key, base::BytesView stored) {
-    if (tree == "key") rows->take(page, key, stored);
+    sum.add(tree, key, stored);
+    if (rows && tree == "key") rows->take(page, key, stored);
   });
 }
 
@@ -121,7 +122,8 @@ base::Result<OpenedDatabase> open_database(const Options& options, const RowVisi
   }
   ETCDPP_ASSIGN(auto file, open_durable(env, paths));
   RowFeed rows(on_row, paths.database);
-  if (!out.state.created) ETCDPP_TRY(verify(env, paths.database, on_row ? &rows : nullptr));
+  RowSum sum;
+  if (!out.state.created) ETCDPP_TRY(verify(env, paths.database, on_row ? &rows : nullptr, sum));
   ETCDPP_ASSIGN(auto environment, Environment::open(paths.database, options.map_size, options.max_readers, false, lock));
   {
     ETCDPP_ASSIGN(WriteTransaction transaction, WriteTransaction::begin(*environment));
@@ -138,6 +140,7 @@ base::Result<OpenedDatabase> open_database(const Options& options, const RowVisi
     out.live_bytes = transaction.live_bytes();
     // From now on, the file may contain rows that the older format does not know.
     if (out.state.format_version < kFormatVersion) {
+      transaction.set_row_sum(sum.found());
       ETCDPP_TRY(transaction.put_own(own_key::kFormatVersion, kFormatVersion));
       ETCDPP_TRY(transaction.commit());
       out.state.format_version = kFormatVersion;

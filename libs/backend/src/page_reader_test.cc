@@ -46,6 +46,25 @@ Rows scan(PageReader& reader, base::BytesView first) {
 
 }  // namespace
 
+TEST_CASE("page reader: an older row that is whole in itself is damage") {
+  TestDirectory directory;
+  {
+    auto backend = open_backend(test_options(directory));
+    backend->buffer().put(Bucket::kLease, "id", "newer");
+    backend->buffer().set_applied(1, 1);
+    commit_all(*backend);
+  }
+  std::ifstream file(directory.database(), std::ios::binary);
+  std::string bytes(std::istreambuf_iterator<char>(file), {});
+  const std::string newer = encode_small_row(Bucket::kLease, "id", "newer").stored;
+  write_file(directory.database(), bytes.replace(bytes.find(newer), newer.size(), encode_small_row(Bucket::kLease, "id", "older").stored));
+  CHECK_FALSE(PageReader::open(base::posix_env(), directory.database()).value()->verify().has_value());
+  const auto opened = Backend::open(test_options(directory));
+  REQUIRE_FALSE(opened.has_value());
+  CHECK(opened.error().code == Errc::kDamaged);
+  CHECK(opened.error().context.contains("the disk has lost a write"));
+}
+
 TEST_CASE("page reader: reads what LMDB wrote, from any row on") {
   TestDirectory directory;
   {

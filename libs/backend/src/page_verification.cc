@@ -7,6 +7,7 @@
 
 #include "page.h"
 #include "page_reader_page.h"
+#include "row_sum.h"
 
 namespace etcdpp::backend {
 
@@ -42,6 +43,8 @@ class PageReader::Verifier {
     if (!next_) ETCDPP_TRY(walk(reader_.meta_.trees[0], Kind::kFree, {}));
     return next_;
   }
+
+  const RowSum& sum() const { return sum_; }
 
  private:
   enum class Kind { kFree, kMain, kRows };
@@ -180,6 +183,7 @@ class PageReader::Verifier {
         if (flags & ~kBigData) return reader_.damaged(page.number(), "has a row of an unknown kind");
         if (check_row_ && !check_row_(walk.name, page.key(i), value))
           return reader_.damaged(page.number(), "has a wrong checksum in row " + base::hex(page.key(i)) + " of tree " + std::string(walk.name));
+        sum_.add(walk.name, page.key(i), value);
         if (visit_row_) visit_row_(walk.name, page.number(), page.key(i), value);
         return {};
     }
@@ -234,6 +238,7 @@ class PageReader::Verifier {
   const RowCheck& check_row_;
   const RowVisit& visit_row_;
   std::vector<bool> reached_;
+  RowSum sum_;
   Place from_;
   std::uint64_t most_pages_ = std::numeric_limits<std::uint64_t>::max();
   std::optional<Place> next_;  // set when the slice is full
@@ -270,7 +275,12 @@ base::Result<> PageReader::verify_outline() {
 base::Result<> PageReader::verify(const RowCheck& check_row, const RowVisit& visit_row) {
   ETCDPP_TRY(verify_outline());
   ETCDPP_TRY(verify_metas());
-  return Verifier(*this, check_row, visit_row).run();
+  Verifier verifier(*this, check_row, visit_row);
+  ETCDPP_TRY(verifier.run());
+  if (!verifier.sum().is_wrong()) return {};
+  // A broken row may change the sum too. A caller without `check_row` looks for those itself, and can name them.
+  if (!check_row && !Verifier(*this, row_is_whole, {}).run()) return {};
+  return base::Error(Errc::kDamaged, path() + ": the rows are not those of the last commit, although each of them is whole; the disk has lost a write");
 }
 
 base::Result<std::optional<PageReader::Place>> PageReader::verify_slice(const Place& from, std::uint64_t pages, const RowCheck& check_row) {

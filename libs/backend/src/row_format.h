@@ -72,6 +72,7 @@ inline constexpr std::string_view kFormatVersion = "format_version";
 inline constexpr std::string_view kClusterId = "cluster_id";
 inline constexpr std::string_view kMemberId = "member_id";
 inline constexpr std::string_view kLiveBytes = "live_bytes";
+inline constexpr std::string_view kRowSum = "row_sum";
 inline constexpr std::string_view kStateSum = "state_sum";
 }  // namespace own_key
 /// Whether a row of one of the three trees has a right format and checksum.

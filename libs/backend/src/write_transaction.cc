@@ -4,6 +4,7 @@
 
 #include "row_format.h"
 #include "row_parts.h"
+#include "row_sum.h"
 
 namespace etcdpp::backend {
 
@@ -20,6 +21,7 @@ base::Result<WriteTransaction> WriteTransaction::begin(Environment& environment)
   ETCDPP_TRY(out.before_->free_list.to_last());
   ETCDPP_TRY(out.before_->own.to(own_key::kLiveBytes));
   ETCDPP_ASSIGN(out.live_bytes_, out.get_own(own_key::kLiveBytes));
+  ETCDPP_ASSIGN(out.row_sum_, out.get_own(own_key::kRowSum));
   return out;
 }
 
@@ -51,6 +53,7 @@ base::Result<> WriteTransaction::append_made(base::BytesView key, RowFormat form
   bytes.copy(out + head.size(), bytes.size());
   const std::size_t size = head.size() + bytes.size();
   put_trailer(out + size, static_cast<std::uint8_t>(Bucket::kKey), key, {out, size}, format);
+  row_sum_ += stored_checksum({out, size + kTrailerSize});
   return {};
 }
 
@@ -69,6 +72,7 @@ base::Result<> WriteTransaction::append_row(base::BytesView row_key, base::Bytes
     }
   } else if (trailer == Trailer::kBehind) {
     MDB_val stored = as_val({value.data(), value.size() + kTrailerSize});
+    row_sum_ += stored_checksum(as_view(stored));
     ETCDPP_TRY(append(row_key, stored, 0));
   } else {
     ETCDPP_TRY(append_made(row_key, RowFormat::kPlain, {}, value));
@@ -80,7 +84,12 @@ base::Result<> WriteTransaction::append_row(base::BytesView row_key, base::Bytes
 base::Result<bool> WriteTransaction::erase_stored(base::BytesView key) {
   ETCDPP_TRY(before_->key.around(key));
   MDB_val wanted = as_val(key);
-  const int rc = mdb_del(handle(), environment_->key_tree(), &wanted, nullptr);
+  MDB_val stored;
+  int rc = mdb_get(handle(), environment_->key_tree(), &wanted, &stored);
+  if (rc == 0) {
+    row_sum_ -= stored_checksum(as_view(stored));
+    rc = mdb_del(handle(), environment_->key_tree(), &wanted, nullptr);
+  }
   if (rc != 0 && rc != MDB_NOTFOUND) return environment_->error(rc, "deletion");
   return rc == 0;
 }
@@ -108,6 +117,7 @@ base::Result<> WriteTransaction::forget_small(base::BytesView tree_key) {
   const auto row = decode_small_row(tree_key, as_view(stored));
   if (!row) return base::Error(Errc::kCorrupt, environment_->path() + ": the checksum of row " + base::hex(tree_key) + " in tree small is wrong");
   live_bytes_ -= live_size(row->key.size(), row->value.size());
+  row_sum_ -= stored_checksum(as_view(stored));
   return {};
 }
 
@@ -120,6 +130,7 @@ base::Result<> WriteTransaction::put(Bucket bucket, base::BytesView key, base::B
   if (const int rc = mdb_put(handle(), environment_->small_tree(), &tree_key, &stored, 0); rc != 0)
     return environment_->error(rc, "write");
   live_bytes_ += live_size(key.size(), value.size());
+  row_sum_ += stored_checksum(row.stored);
   return {};
 }
 
@@ -158,6 +169,7 @@ base::Result<std::uint64_t> WriteTransaction::get_own(base::BytesView name) {
 base::Result<> WriteTransaction::commit() {
   const EngineCall call(environment_->path());
   ETCDPP_TRY(put_own(own_key::kLiveBytes, live_bytes_));
+  ETCDPP_TRY(put_own(own_key::kRowSum, row_sum_));
   append_.reset();
   if (const int rc = mdb_txn_commit(transaction_.release()); rc != 0) return environment_->error(rc, "commit");
   return {};

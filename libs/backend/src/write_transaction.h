@@ -35,6 +35,8 @@ class WriteTransaction {
 
   /// The sum of key + value + 16 over all rows, after this transaction.
   std::uint64_t live_bytes() const { return live_bytes_; }
+  /// For a file of an older format, which has no RowSum yet.
+  void set_row_sum(std::uint64_t sum) { row_sum_ = sum; }
 
   /// The transaction is durable when this returns.
   base::Result<> commit();
@@ -60,6 +62,7 @@ class WriteTransaction {
   std::unique_ptr<MDB_txn, Abort> transaction_;
   std::unique_ptr<MDB_cursor, Close> append_;  // closed before the transaction ends
   std::uint64_t live_bytes_ = 0;
+  std::uint64_t row_sum_ = 0;
 
   /// The last commit. Before a row is changed, the pages that lead to it are checked as this commit has them.
   struct Before {

@@ -48,7 +48,7 @@ class PageReader {
   /// Verifies the whole file, which nobody may write meanwhile. It checks that both meta pages are valid; that each
   /// page is within its bounds and filled without gaps; that keys are in order and in the range that the branches above
   /// them allow; that exactly one tree, or the free list, reaches each page; that each tree has its recorded depth and
-  /// numbers of rows and pages; and that each row passes `check_row`.
+  /// numbers of rows and pages; that each row passes `check_row`; and that the checksums of the rows have the recorded sum.
   ///
   /// `visit_row` receives each row of the named trees after it is checked, in the order of its tree. Damage may still
   /// be found after that.
