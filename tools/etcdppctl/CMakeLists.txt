@@ -76,3 +76,4 @@ etcdpp_add_test(etcdppctl_test
 etcdpp_add_test(findings_test SOURCES findings/findings_test.cc probes/key_sizes_test.cc probes/page_facts_test.cc
   DEPS etcdpp_ctl)
 etcdpp_add_test(undelete_test SOURCES undelete/plan_test.cc DEPS etcdpp_ctl)
+etcdpp_add_test(scratch_directory_test SOURCES system/scratch_directory_test.cc DEPS etcdpp_ctl)

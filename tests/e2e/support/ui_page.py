@@ -30,7 +30,7 @@ class Ui:
 
     def __exit__(self, *_):
         self.process.terminate()
-        self.process.communicate()
+        self.process.communicate(timeout=PATIENCE_SECONDS)
 
     def ask_once(self, what, **parameters):
         query = urllib.parse.urlencode(parameters | {"token": self.token})

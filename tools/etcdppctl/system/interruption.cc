@@ -52,7 +52,10 @@ void Interruption::remove_at_signal(const std::string& unfinished_file) {
   if (happened()) remove_and_end(signal());
 }
 
-Interruption::~Interruption() { handle(SIG_DFL); }
+Interruption::~Interruption() {
+  handle(SIG_DFL);
+  if (passes_on_ && happened()) end_process(signal());
+}
 
 int Interruption::signal() const { return interrupted; }
 

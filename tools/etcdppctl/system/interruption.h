@@ -22,6 +22,11 @@ class Interruption {
   bool happened() const { return signal() != 0; }
   /// The number of the signal, or 0.
   int signal() const;
+  /// The destructor ends the process if a signal has come by then. This is for an owner that has stopped asking.
+  void pass_on_at_end() { passes_on_ = true; }
+
+ private:
+  bool passes_on_ = false;
 };
 
 }  // namespace etcdpp::ctl

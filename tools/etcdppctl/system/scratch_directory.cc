@@ -64,7 +64,7 @@ base::Result<> ScratchDirectory::take(const std::string& stem, const std::string
   return {};
 }
 
-ScratchDirectory::~ScratchDirectory() = default;
+ScratchDirectory::~ScratchDirectory() { interruption_.pass_on_at_end(); }
 
 base::Result<> ScratchDirectory::publish(const std::string& finished) const {
   if (!env_.exists(result_)) {
