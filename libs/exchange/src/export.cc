@@ -1,6 +1,9 @@
 #include <etcdpp/exchange/export.h>
 
+#include <algorithm>
 #include <utility>
+
+#include <etcdpp/mvcc/compaction.h>
 
 namespace etcdpp::exchange {
 
@@ -42,7 +45,17 @@ BucketScan Export::paced(backend::RowCursor::Check check, const Pace& pace) cons
 base::Result<std::uint64_t> Export::measure(const Pace& pace) {
   bolt::Writer sizing = bolt::Writer::sizing();
   // This pass needs only sizes. Damage to a row is noticed when it is written.
-  ETCDPP_TRY(write_buckets(paced(backend::RowCursor::Check::kPlaces, pace), sizing));
+  const BucketScan rows = paced(backend::RowCursor::Check::kPlaces, pace);
+  const auto noting_revision = [&](backend::Bucket bucket, const backend::RowVisitor& visit) {
+    return rows(bucket, [&](base::BytesView key, base::BytesView value) {
+      // A compaction may have deleted the rows of the last revision.
+      const bool is_mark = bucket == backend::Bucket::kMeta && key == mvcc::kScheduledCompactRevKey;
+      if (is_mark || bucket == backend::Bucket::kKey)
+        if (const auto at = mvcc::decode_row_key(is_mark ? value : key)) revision_ = std::max(revision_, at->revision.main);
+      return visit(key, value);
+    });
+  };
+  ETCDPP_TRY(write_buckets(noting_revision, sizing));
   ETCDPP_ASSIGN(plan_, sizing.finish());
   return plan_.bytes();
 }

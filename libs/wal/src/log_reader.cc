@@ -82,7 +82,6 @@ base::Result<bool> LogReader::next(Item& item) {
     base::File& file = *segments_[current_].file;
     if (!started_) {
       started_ = true;
-      offset_ = 0;
       damage_.reset();
       ETCDPP_TRY(window_.attach(file));
     }
@@ -100,6 +99,7 @@ base::Result<bool> LogReader::next(Item& item) {
     if (!read || current_ + 1 == segments_.size()) return read;
     ++current_;
     started_ = false;
+    offset_ = 0;
   }
   return false;
 }

@@ -58,10 +58,10 @@ class LogReader {
   /// Returns false if the log ends without damage.
   base::Result<bool> next(Item& item);
 
-  /// Skips damage: goes on at the frame of a seal in the same segment, which tells the running checksum.
-  void go_on_at(std::uint64_t offset) {
+  /// Goes on at a frame of the same segment, with this running checksum. A seal needs none, so it can be used to skip damage.
+  void go_on_at(std::uint64_t offset, std::uint32_t crc = 0) {
     offset_ = offset;
-    crc_ = 0;
+    crc_ = crc;
     damage_.reset();
   }
 

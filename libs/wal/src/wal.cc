@@ -13,6 +13,7 @@
 #include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/seal.h>
 
+#include "frame.h"
 #include "log_bugs.h"
 #include "page_writer.h"
 
@@ -50,7 +51,6 @@ base::Result<> Wal::append_seal() {
 
 base::Result<> Wal::append_frame(RecordType type, base::BytesView head, base::BytesView payload) {
   const std::size_t data_size = head.size() + payload.size();
-  const bool has_data = type != RecordType::kCrc || data_size > 0;
   const std::size_t size = frame_size(type, crc_, data_size);
   char* frame = writer_->reserve(size);
   const bool in_place = frame != nullptr;
@@ -58,18 +58,7 @@ base::Result<> Wal::append_frame(RecordType type, base::BytesView head, base::By
     scratch_.resize(size);
     frame = scratch_.data();
   }
-  char* at = frame + kLengthWordSize;
-  at = proto::put_varint_field(at, 1, static_cast<std::uint64_t>(type));
-  at = proto::put_varint_field(at, 2, crc_);
-  if (has_data) {
-    at = proto::put_length_field(at, 3, data_size);
-    std::memcpy(at, head.data(), head.size());
-    at += head.size();
-    if (!payload.empty()) std::memcpy(at, payload.data(), payload.size());
-    at += payload.size();
-  }
-  base::put_le64(frame, encode_length_word(static_cast<std::uint64_t>(at - frame) - kLengthWordSize));
-  std::memset(at, 0, static_cast<std::size_t>(frame + size - at));
+  put_frame({frame, size}, type, crc_, head, payload);
   if (in_place) return {};
 
   auto written = writer_->write({frame, size});

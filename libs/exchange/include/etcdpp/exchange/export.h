@@ -54,6 +54,8 @@ class Export {
   using Pace = std::function<base::Result<>(std::size_t bytes)>;
   /// Computes the size of the bbolt file. Call it before write().
   base::Result<std::uint64_t> measure(const Pace& pace);
+  /// The revision of the database. measure() finds it.
+  std::int64_t revision() const { return revision_; }
   /// Passes the whole file to `sink`, from the first byte to the last, and returns its SHA-256.
   base::Result<bolt::Sha256::Digest> write(const bolt::Writer::Sink& sink, const Pace& pace);
   /// Passes all rows to `sink`, in the format of row_stream.h. This needs neither measure() nor a second pass.
@@ -71,6 +73,7 @@ class Export {
   const backend::ReadTransaction transaction_;
   std::uint64_t consistent_index_ = 0;
   std::uint64_t term_ = 0;
+  std::int64_t revision_ = 1;
   std::string storage_version_;
   bolt::Plan plan_;
 };

@@ -13,7 +13,7 @@
 
 namespace etcdpp::wal {
 
-/// The files of an archive (docs/formats/archive.md). A member with --wal-archive writes them, and `etcdppctl restore` reads them.
+/// The moments of an archive, and its files in format 1 (docs/formats/archive.md), which `etcdppctl restore` reads.
 ///
 /// An archive has a directory for each *chapter*: segments of one member's log that follow each other without a gap, databases from
 /// which a restore can begin, and the moments.
