@@ -40,6 +40,7 @@ ROOMS = {
     "net": {"base", "keys"},
     "packing": {"base"},
     "objects": {"base", "net", "packing"},
+    "archive": {"base", "raft", "proto", "wal", "bolt", "backend", "mvcc", "exchange", "packing", "objects"},
     "gateway": {"base", "proto", "net"},
     "relay": {"base", "net"},
     "proxy": {"base", "proto", "net"},
@@ -56,7 +57,7 @@ ROOMS = {
 ROOMS["state"] = {"base", "config", "raft", "proto", "wal", "bolt", "backend", "mvcc", "exchange", "lease", "auth", "credentials", "metrics", "query"}
 ROOMS["datadir"] = ROOMS["state"] | {"state", "repair"}
 ROOMS["member"] = ROOMS["datadir"] | {"datadir"}
-ROOMS["peering"] = ROOMS["member"] | {"member", "net", "transport", "member_tls"}
+ROOMS["peering"] = ROOMS["member"] | {"member", "net", "transport", "member_tls", "archive"}
 ROOMS["api"] = ROOMS["peering"] | {"peering", "audit", "credentials"}
 ROOMS["server"] = ROOMS["api"] | {"api", "gateway", "tracing", "scrub"}
 

@@ -1,0 +1,8 @@
+etcdpp_add_library(archive
+  SOURCES src/catalog.cc src/keeper.cc src/life.cc src/log_tail.cc src/names.cc src/outline.cc src/piece.cc
+    src/reader.cc src/shipper.cc src/upload.cc
+  DEPS etcdpp::base etcdpp::wal etcdpp::exchange etcdpp::packing etcdpp::objects
+  PRIVATE_DEPS etcdpp::bolt etcdpp::proto fmt::fmt)
+
+etcdpp_add_test(archive_test SOURCES src/catalog_test.cc src/shipper_test.cc
+  DEPS etcdpp::archive etcdpp::proto etcdpp_test_support)

@@ -1,0 +1,75 @@
+#include <etcdpp/archive/catalog.h>
+
+#include <algorithm>
+#include <ranges>
+
+#include <fmt/format.h>
+
+#include <etcdpp/base/rfc3339.h>
+
+namespace etcdpp::archive {
+namespace {
+
+/// The items that end behind an index.
+auto items_behind(const std::vector<Item>& items, std::uint64_t index) {
+  const auto first = std::ranges::upper_bound(items, index, {}, [](const Item& item) { return item.end.index; });
+  return std::ranges::subrange(first, items.end());
+}
+
+}  // namespace
+
+Outline Catalog::outline() const {
+  Outline all(life);
+  for (const Item& item : items) all.add(item);
+  return all;
+}
+
+Span Catalog::span_of(std::int64_t revision) const {
+  const Outline all = outline();
+  for (const Stretch& stretch : all.stretches()) {
+    if (stretch.first.revision == revision && stretch.first.index != 0)
+      return {stretch.first.index, stretch.first.index};
+    if (stretch.last.revision >= revision) break;
+  }
+  // A database of this very revision may have later entries, such as those of leases.
+  Span span;
+  for (const wal::Moment& beginning : all.beginnings())
+    if (beginning.revision < revision) span.from = beginning.index;
+  for (const Item& item : items) {
+    span.to = item.end.index;
+    if (item.end.revision >= revision) break;
+  }
+  return span;
+}
+
+std::optional<Item> Catalog::database_for(std::uint64_t index) const {
+  for (const Item& item : items | std::views::reverse)
+    if (!item.is_piece() && item.end.index <= index) return item;
+  return std::nullopt;
+}
+
+std::optional<Item> Catalog::piece_after(std::uint64_t index) const {
+  for (const Item& item : items_behind(items, index) | std::views::reverse)
+    if (item.continues(index)) return item;
+  return std::nullopt;
+}
+
+std::optional<std::uint64_t> Catalog::next_log_after(std::uint64_t index) const {
+  std::optional<std::uint64_t> lowest;
+  for (const Item& item : items_behind(items, index))
+    if (item.after > index) lowest = std::min(lowest.value_or(item.after), item.after);
+  return lowest;
+}
+
+std::string describe(const Stretch& stretch) {
+  return fmt::format("the revisions {} to {} ({} to {})", stretch.first.revision, stretch.last.revision,
+                     base::rfc3339(stretch.first.wall_milliseconds), base::rfc3339(stretch.last.wall_milliseconds));
+}
+
+std::string describe(const Gap& gap) {
+  if (!gap.before) return fmt::format("a database with the entries 1 to {} is missing", gap.last_entry);
+  return fmt::format("the entries {} to {} are missing, after revision {} ({})", gap.first_entry, gap.last_entry,
+                     gap.before->revision, base::rfc3339(gap.before->wall_milliseconds));
+}
+
+}  // namespace etcdpp::archive

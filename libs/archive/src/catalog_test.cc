@@ -1,0 +1,92 @@
+#include <etcdpp/archive/catalog.h>
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <set>
+
+#include <etcdpp/base/random.h>
+
+namespace etcdpp::archive {
+namespace {
+
+/// Every second entry makes a revision, and each takes a second.
+wal::Moment moment_at(std::uint64_t index) {
+  return {static_cast<std::int64_t>(index) * 1000, index, static_cast<std::int64_t>(index) / 2 + 1};
+}
+
+Catalog random_catalog(base::Random& random) {
+  Catalog catalog;
+  for (std::uint64_t count = 1 + random.below(20); count > 0; --count) {
+    const std::uint64_t after = random.below(40);
+    Item item{.end = moment_at(after + 1 + random.below(6))};
+    if (!random.one_in(4)) item = {.kind = Item::Kind::kPiece, .end = item.end, .after = after};
+    catalog.items.push_back(item);
+  }
+  std::ranges::sort(catalog.items, {}, name_of);
+  return catalog;
+}
+
+/// The slow way: one entry at a time.
+std::set<std::uint64_t> reachable_in(const Catalog& catalog) {
+  std::set<std::uint64_t> reached;
+  for (std::uint64_t index = 0; index < 50; ++index) {
+    for (const Item& item : catalog.items) {
+      const bool begins = item.is_piece() ? item.after == 0 && index == 0 : item.end.index == index;
+      if (begins || (reached.contains(index - 1) && item.continues(index - 1))) reached.insert(index);
+    }
+  }
+  return reached;
+}
+
+}  // namespace
+
+TEST_CASE("archive names: they are those of the format, and no others are ours") {
+  const Life life{1'772'366'400'250, 0xc1, 0xabc};
+  const Item piece{Item::Kind::kPiece, {1'772'366'405'000, 12, 7}, 0xa1, 0xf, 300, true, 9, 0xb, 2, 0xd};
+  CHECK(path_of(life, piece) ==
+        "20260301T120000.250Z-00000000000000c1-0000000000000abc/"
+        "00000000000000000012-7-20260301T120005.000Z-a1-f-300-9-b-2-d.wal.zst.age");
+  CHECK(parse_life(folder_of(life)) == life);
+  CHECK(parse_item(name_of(piece)) == piece);
+  const Item database{.end = piece.end, .bytes = 4128};
+  CHECK(parse_item(name_of(database)) == database);
+  for (const std::string& name : {name_of(piece) + ".copy", "0" + name_of(piece), std::string(), folder_of(life)})
+    CHECK_FALSE(parse_item(name));
+}
+
+TEST_CASE("archive outline: its stretches and gaps are what the objects reach and lack") {
+  for (std::uint64_t seed = 0; seed < 500; ++seed) {
+    CAPTURE(seed);
+    base::Random random(seed);
+    const Catalog catalog = random_catalog(random);
+    const Outline outline = catalog.outline();
+    std::set<std::uint64_t> told;
+    for (const auto& [first, last] : outline.stretches())
+      for (std::uint64_t index = first.index; index <= last.index; ++index) told.insert(index);
+    REQUIRE(told == reachable_in(catalog));
+    for (const Gap& gap : outline.gaps()) {
+      CHECK(gap.first_entry <= gap.last_entry);
+      CHECK_FALSE(catalog.piece_after(gap.first_entry - 1));
+      CHECK_FALSE(catalog.piece_after(gap.last_entry - 1));
+    }
+    if (!told.contains(outline.newest()->index)) CHECK_FALSE(outline.gaps().empty());
+  }
+}
+
+TEST_CASE("archive outline: the retention keeps every later moment, and the newest state") {
+  for (std::uint64_t seed = 0; seed < 500; ++seed) {
+    CAPTURE(seed);
+    base::Random random(seed);
+    Catalog catalog = random_catalog(random);
+    const std::set<std::uint64_t> before = reachable_in(catalog);
+    const std::uint64_t oldest = random.below(60);
+    const std::uint64_t needed = catalog.outline().needed_from(moment_at(oldest).wall_milliseconds);
+    std::erase_if(catalog.items, [&](const Item& item) { return item.end.index < needed; });
+    const std::set<std::uint64_t> after = reachable_in(catalog);
+    for (const std::uint64_t index : before)
+      if (index >= oldest || index == *before.rbegin()) CHECK(after.contains(index));
+  }
+}
+
+}  // namespace etcdpp::archive

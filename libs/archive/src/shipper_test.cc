@@ -1,0 +1,222 @@
+#include <etcdpp/archive/shipper.h>
+
+#include <doctest/doctest.h>
+
+#include <map>
+
+#include <etcdpp/archive/reader.h>
+#include <etcdpp/base/random.h>
+#include <etcdpp/wal/wal.h>
+#include <support/fault_env.h>
+#include <support/recorded_sample.h>
+
+#include "piece.h"
+
+namespace etcdpp::archive {
+namespace {
+
+using Requests = std::map<std::uint64_t, std::uint64_t>;
+
+/// A member without a database, whose segments are full after a few entries.
+struct Archiving {
+  Archiving() {
+    begin_log();
+    restart();
+  }
+
+  void begin_log() {
+    log.reset();
+    REQUIRE(disk.remove_tree(writer.log_directory));
+    log = wal::Wal::create(disk, writer.log_directory, {1, 2}, {.segment_size = 1000}).value();
+    applied = {};
+    last = 0;
+  }
+
+  void restart() {
+    ++writer.id;
+    keeper.emplace(Keeper::Ports{
+        .writer = writer,
+        .store = *store,
+        .export_database = [](std::uint64_t) { return base::errno_error(ENOENT, "a database"); },
+        .pace = {},
+        .pieces_to_join = 4,
+    });
+    shipper.emplace(Shipper::Ports{
+        .writer = writer,
+        .store = *store,
+        .keeper = *keeper,
+        .life = [this](const std::optional<Life>& ended) { return life = ended ? Life{.id = ended->id + 1} : life; },
+        .applied = [this](std::uint64_t) { return applied; },
+        .beginning = [] { return 0; },
+        .piece_bytes = 500,
+    });
+    shipper->note(applied);
+  }
+
+  /// The hard states never tell what is committed.
+  void append(std::uint64_t count) {
+    for (; count > 0; --count) {
+      written[++last] = ++requests;
+      terms[last] = term;
+      std::string data = "\xa2\x06\x03\x08";
+      data += {static_cast<char>(requests | 0x80U), static_cast<char>(requests >> 7U)};
+      const raft::Entry entry{raft::EntryType::kNormal, term, last, base::SharedBytes(data + std::string(100, 'x'))};
+      REQUIRE(log->save({term, 1, 0}, {&entry, 1}));
+    }
+  }
+
+  void apply(std::uint64_t index) {
+    for (std::uint64_t next = applied.index + 1; next <= index; ++next) committed[next] = written[next];
+    clock.advance(std::chrono::seconds(1));
+    applied = {{clock.wall_milliseconds(), index, 1}, terms[index]};
+    shipper->note(applied);
+  }
+
+  void write(std::uint64_t count) {
+    append(count);
+    apply(last);
+  }
+
+  void mark_snapshot(std::uint64_t index, std::uint64_t of_term) const {
+    REQUIRE(log->save_snapshot({index, of_term, raft::ConfState{}}));
+  }
+
+  Reader reader() {
+    Reader opened(disk, {}, progress);
+    REQUIRE(opened.add(objects::open_store(folder / "archive").value()));
+    return opened;
+  }
+
+  /// What a restore gets from the latest life.
+  Requests fetched() {
+    Reader opened = reader();
+    REQUIRE(disk.remove_tree("/scratch"));
+    const auto directories = opened.fetch(opened.lives().back(), {0, last}, "/scratch").value();
+    CHECK(opened.faults().empty());
+    Requests found;
+    for (const std::string& directory : directories) {
+      const std::string path = directory + "/" + disk.list(directory).value().at(0);
+      wal::SegmentReader segment(disk.open(path, base::OpenMode::kReadOnly).value(), {});
+      while (const auto record = segment.next().value())
+        if (is_of_type(*record, wal::RecordType::kEntry))
+          found[head_of(record->data).index] = head_of(record->data).request();
+    }
+    return found;
+  }
+
+  test::FaultEnv faulty;
+  base::Env& disk = faulty;
+  test::Folder folder;
+  base::ManualClock clock;
+  base::ProgressBar progress;
+  Writer writer{disk, clock, base::null_logger(), "/wal", 1};
+  bool away = false;
+  std::unique_ptr<objects::Store> store =
+      objects::open_store(folder / "archive", {.cancelled = [this] { return away; }}).value();
+  std::unique_ptr<wal::Wal> log;
+  std::optional<Keeper> keeper;
+  std::optional<Shipper> shipper;
+  Life life;
+  Applied applied;
+  std::uint64_t last = 0, term = 1, requests = 0;
+  Requests written, committed, terms;
+};
+
+}  // namespace
+
+TEST_CASE("shipper: only committed entries are archived, whatever was replaced in the log") {
+  for (std::uint64_t seed = 0; seed < 24; ++seed) {
+    CAPTURE(seed);
+    base::Random random(seed);
+    Archiving member;
+    const bool gets_snapshots = seed % 2 == 1;
+    for (int step = 0; step < 25; ++step) {
+      member.append(random.below(6));
+      const auto any_open_entry = [&] {
+        return member.applied.index + random.below(member.last - member.applied.index + 1);
+      };
+      member.apply(any_open_entry());
+      if (random.one_in(4)) {
+        ++member.term;
+        member.last = any_open_entry();
+        member.append(1);
+      } else if (gets_snapshots && random.one_in(6)) {
+        member.applied.index = member.last = any_open_entry() + 1 + random.below(3);
+        member.mark_snapshot(member.last, member.terms[member.last] = ++member.term);
+        member.apply(member.last);
+      } else if (member.applied.index > 0 && random.one_in(6)) {
+        member.mark_snapshot(member.applied.index, member.applied.term);
+      }
+      if (random.one_in(10)) member.restart();
+      member.away = random.one_in(4);
+      if (random.one_in(3)) REQUIRE((member.shipper->step().has_value() || member.away));
+    }
+    member.away = false;
+    member.write(1);
+    member.append(2);
+    REQUIRE(member.shipper->step());
+    CHECK(member.life.id == 0);
+    const Requests fetched = member.fetched();
+    CHECK(std::ranges::includes(member.committed, fetched));
+    CHECK(fetched.contains(member.applied.index));
+    if (!gets_snapshots) CHECK(fetched == member.committed);
+  }
+}
+
+TEST_CASE("shipper: a log with other entries, or with fewer, begins another life") {
+  for (const std::uint64_t entries : {3, 10, 15}) {
+    Archiving member;
+    member.write(10);
+    REQUIRE(member.shipper->step());
+    const std::vector<Item> old = member.reader().lives().at(0).items;
+    member.begin_log();
+    member.restart();
+    member.write(entries);
+    REQUIRE(member.shipper->step());
+    CHECK(member.reader().lives().size() == 2);
+    CHECK(member.reader().lives().at(0).items == old);
+  }
+}
+
+TEST_CASE("shipper: the log waits for an archive that is away, up to a limit") {
+  Archiving member;
+  member.write(1);
+  REQUIRE((member.shipper->step() && member.keeper->step()));
+  member.away = true;
+  CHECK_MESSAGE(member.shipper->step().value() == false, "an idle member sends nothing");
+  CHECK(member.keeper->step());
+  CHECK_FALSE(member.shipper->numbers().waiting_since);
+
+  member.write(30);
+  const std::int64_t since = member.applied.wall_milliseconds;
+  CHECK_FALSE(member.shipper->step());
+  CHECK(member.shipper->segments_to_keep(1) == segments_in(member.disk, "/wal")->size());
+  member.write(200);
+  CHECK(member.shipper->segments_to_keep(2) == 2 + Shipper::kMostWaiting);
+  CHECK(member.shipper->segments_to_keep(0) == 0);
+
+  REQUIRE(member.log->release_to(member.last));
+  REQUIRE(wal::purge_segments(member.disk, "/wal", 3));
+  member.away = false;
+  REQUIRE(member.shipper->step());
+  CHECK(member.shipper->unarchived_segments() == 0);
+  CHECK(member.shipper->numbers().gaps == 1);
+  CHECK(member.keeper->step().error().context == "a database");
+  CHECK_MESSAGE(member.shipper->numbers().waiting_since == since, "the pieces after the gap are of no use yet");
+}
+
+TEST_CASE("keeper: small pieces are joined, and keep their moments") {
+  Archiving member;
+  const std::int64_t began = member.clock.wall_milliseconds();
+  for (int piece = 0; piece < 21; ++piece) {
+    member.write(1);
+    REQUIRE((member.shipper->step() && member.keeper->step()));
+  }
+  CHECK(member.fetched() == member.committed);
+  Reader reader = member.reader();
+  CHECK(reader.lives().at(0).items.size() == 5 + 4 + 1);
+  for (std::int64_t second = 1; second <= 21; ++second)
+    CHECK(reader.around(reader.lives().at(0), began + 1000 * second + 500, "/scratch").value().before->index == second);
+}
+
+}  // namespace etcdpp::archive
