@@ -5,7 +5,7 @@
 name: default
 data-dir: # <name>.etcd in the working directory
 wal-dir: # inside the data directory
-wal-archive: # no copies of the log. With a directory, `etcdppctl restore` can go back to any moment
+wal-archive: # no copies of the log. With a directory or s3://BUCKET/PREFIX, `etcdppctl restore` can go back to any moment
 
 # Raft. Times are in milliseconds. The election timeout must be at least five heartbeats.
 heartbeat-interval: 100

@@ -104,13 +104,20 @@ groups:
         annotations:
           summary: "The database of {{ $labels.instance }} takes {{ $value | humanizePercentage }} of its quota."
           description: "At the quota, the cluster refuses puts. Run `etcdppctl make-room`, or raise --quota-backend-bytes."
+      - alert: EtcdppArchiveBehind
+        expr: etcdpp_archive_lag_seconds{job=~".*etcd.*"} > etcdpp_archive_interval_seconds{job=~".*etcd.*"} + 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.instance }} lacks the writes of the last {{ $value | humanizeDuration }}."
+          description: "Its log has the reason. `etcdppctl archive list` shows what all members together have archived."
       - alert: EtcdppArchiveLags
         expr: etcdpp_archive_waiting_segments{job=~".*etcd.*"} > 0
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "For an hour, files of the log of {{ $labels.instance }} have been waiting for --wal-archive."
-          description: "The directory is full, slow or missing. The member keeps at most 16 such files, and then deletes the oldest."
+          description: "The archive is full, slow or away. The member keeps at most 16 such files, and then deletes the oldest."
       - alert: EtcdppArchiveFails
         expr: increase(etcdpp_archive_failures_total{job=~".*etcd.*"}[5m]) > 0
         for: 15m
@@ -123,7 +130,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has deleted a file of its log that was not archived."
-          description: "`etcdppctl restore` cannot reach the moments in that file. Save a snapshot, and repair the archive's directory."
+          description: "`etcdppctl restore` cannot reach the moments in that file. Save a snapshot, and repair the archive."
 
   - name: etcdpp-member
     rules:

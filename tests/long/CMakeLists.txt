@@ -71,8 +71,11 @@ etcdpp_add_long_test(random_disasters 20 [[tests/disasters/generate.py $BIN --se
 etcdpp_add_long_test(exports_and_takeovers 20 [[SNAPSHOTS=1000 TAKEOVER_REQUESTS=100000 TAKEOVER_ROUNDS=12 BOLTCOMPAT_TIMEOUT=3600s tests/interop/run boltcompat]])
 etcdpp_add_long_test(interrupted_restores 5 [[tests/e2e/run snapshots --seed $RANDOM --kills 1000]])
 etcdpp_add_long_test(restored_revisions 10 [[tests/e2e/run go_back --seed $RANDOM --restores 200]])
+etcdpp_add_long_test(random_backups 6 [[tests/e2e/run random_backups --seed $RANDOM --lives 4 --steps 25 --restores 300]])
+etcdpp_add_long_test(random_backups_in_garage 3 [[tests/e2e/run random_backups --garage --seed $RANDOM --steps 25 --restores 100]])
 
 # Kubernetes
+etcdpp_add_long_test(kubernetes_burnt_site 3 [[tests/kubernetes/run minio --bin $BIN && tests/kubernetes/run garage --bin $BIN]])
 etcdpp_add_long_test(kubernetes_objects 3 [[KUBERNETES_N=100 KUBERNETES_SEED=$RANDOM tests/interop/run kubernetes]])
 etcdpp_add_long_test(kubernetes_undelete 10 [[tests/kubernetes/run undelete --bin $BIN]])
 etcdpp_add_long_test(kubernetes_kubeadm 5 [[tests/kubernetes/run kubeadm --bin $BIN]])

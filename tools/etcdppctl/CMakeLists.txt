@@ -25,7 +25,7 @@ add_library(etcdpp_ctl STATIC
   system/scratch_directory.cc
   text/go_text.cc text/message_json.cc text/shell_words.cc text/text_columns.cc text/zap_log.cc
   undelete/choice.cc undelete/cluster_source.cc undelete/file_sources.cc undelete/objects.cc undelete/order.cc
-  undelete/past.cc undelete/plan.cc undelete/report.cc undelete/target.cc)
+  undelete/past.cc undelete/plan.cc undelete/report.cc undelete/rounds.cc undelete/target.cc)
 target_sources(etcdpp_ctl PRIVATE
   commands/cluster/member_repair_command.cc commands/cluster/named_member.cc probes/refill_call.cc session/promotion.cc
   commands/locks/candidacy.cc commands/locks/elect_command.cc commands/locks/lock_command.cc
@@ -36,8 +36,10 @@ target_sources(etcdpp_ctl PRIVATE
   commands/users/reset_root_command.cc)
 target_sources(etcdpp_ctl PRIVATE commands/cluster/ui_cluster.cc commands/cluster/ui_command.cc session/sampler.cc)
 target_sources(etcdpp_ctl PRIVATE
-  stores/packed_save.cc stores/snapshot_place.cc stores/unpacked_snapshot.cc system/cancellation.cc)
-target_link_libraries(etcdpp_ctl PRIVATE etcdpp::objects)
+  stores/packed_save.cc stores/snapshot_place.cc stores/unpacked_snapshot.cc system/cancellation.cc
+  stores/past_fetch.cc stores/past_search.cc stores/past_sources.cc findings/archives.cc
+  commands/files/archive_commands.cc commands/files/archive_verify_command.cc)
+target_link_libraries(etcdpp_ctl PRIVATE etcdpp::archive etcdpp::objects)
 target_sources(etcdpp_ctl PRIVATE
   findings/absence.cc findings/access.cc findings/certificates.cc findings/clocks.cc findings/disks.cc
   findings/endpoints.cc findings/findings.cc findings/keys.cc findings/leadership.cc findings/links.cc

@@ -32,6 +32,7 @@ Command client_tree() {
   children.push_back(watch_command());
   children.push_back(lease_commands());
   children.push_back(alarm_commands());
+  children.push_back(archive_commands());
   children.push_back(defrag_command());
   children.push_back(downgrade_commands());
   children.push_back(endpoint_commands());

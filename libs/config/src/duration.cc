@@ -1,6 +1,7 @@
 #include <etcdpp/config/duration.h>
 
 #include <array>
+#include <charconv>
 #include <cstdint>
 #include <limits>
 #include <utility>
@@ -102,6 +103,15 @@ base::Result<base::Duration> parse_go_duration(std::string_view text) {
   }
   const auto ns = static_cast<std::int64_t>(total);
   return base::Duration(negative ? -ns : ns);
+}
+
+std::optional<base::Duration> parse_days(std::string_view text) {
+  if (text.find_first_of("+-") != std::string_view::npos) return std::nullopt;
+  std::uint16_t days = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), days);
+  const bool has_days = error == std::errc() && end != text.end() && *end == 'd';
+  const auto parsed = parse_go_duration(has_days ? std::to_string(24 * days) + "h" + std::string(end + 1, text.end()) : std::string(text));
+  return parsed ? std::optional(*parsed) : std::nullopt;
 }
 
 }  // namespace etcdpp::config

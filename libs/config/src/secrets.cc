@@ -12,6 +12,8 @@ std::string without_password(std::string_view flag, std::string_view value) {
   // Images and their scripts have variables of their own, such as ETCD_ROOT_PASSWORD.
   if (flag == "discovery-password" || (flag.starts_with("ETCD_") && flag.contains("PASS") && !flag.contains('=')))
     return "***";
+  // Somebody may confuse the two keys of age.
+  if (value.contains("AGE-SECRET-KEY-")) return "***";
   if (flag == "discovery-user" && value.contains(':')) return std::string(value.substr(0, value.find(':'))) + ":***";
   return base::without_url_passwords(value);
 }

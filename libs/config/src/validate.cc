@@ -170,8 +170,9 @@ base::Result<> validate(const Config& config, const Given& given) {
   if (config.feature_gates.lease_checkpoint_persist && !config.feature_gates.lease_checkpoint) {
     return refuse_config("enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint");
   }
-  if (config.wal_archive.starts_with("s3://")) {
-    return refuse_config("--wal-archive is " + quoted(config.wal_archive) + ", but must be a directory; `etcdppctl snapshot save` can write to a bucket");
+  if (config.wal_archive_interval < base::Duration::zero()) return refuse_config("--wal-archive-interval must not be negative");
+  if (const std::string& retention = config.wal_archive_retention; !retention.empty() && !parse_days(retention)) {
+    return refuse_config("--wal-archive-retention is " + quoted(retention) + ", but must be a duration such as 7d or 36h");
   }
   if (const std::string& held = config.hold_cluster_version; !held.empty() && held != "3.5" && held != "3.6" && held != "3.7") {
     return refuse_config("--hold-cluster-version is " + quoted(held) + ", but must be 3.5, 3.6 or 3.7: the version of the etcd to which you may want to return");

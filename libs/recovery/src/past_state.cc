@@ -56,13 +56,13 @@ base::Result<std::unique_ptr<server::Replay>> PastStates::follow(const Way& way,
   const std::string place = scratch_ + "/replay", database = place + ".db";
   ETCDPP_TRY(env_.remove_tree(place));
   if (env_.exists(database)) ETCDPP_TRY(env_.remove(database));
-  if (way.database) {
-    const auto& files = history_.members[way.database->member].databases[way.database->database];
-    ETCDPP_TRY(inspect::database::export_file(env_, files.path, database, false, progress_));
-  }
+  std::string source = way.database ? history_.members[way.database->member].databases[way.database->database].path : "";
+  // The database of an archive has the right format already.
+  if (way.database && !wal::parse_archived_database_name(source.substr(source.rfind('/') + 1)))
+    ETCDPP_TRY(inspect::database::export_file(env_, std::exchange(source, database), database, false, progress_));
   progress_.begin("applying entries", 0);
-  ETCDPP_ASSIGN(auto replay, server::Replay::open({.env = env_, .clock = clock_, .directory = place, .database = way.database ? database : ""}));
-  if (way.database) ETCDPP_TRY(env_.remove(database));
+  ETCDPP_ASSIGN(auto replay, server::Replay::open({.env = env_, .clock = clock_, .directory = place, .database = source}));
+  if (source == database) ETCDPP_TRY(env_.remove(database));
   for (const LogPart& part : way.parts) {
     if (is_at(*replay, target)) break;
     const auto read = visit_entries(env_, *history_.members[part.member].log, part, progress_, [&](const raft::Entry& entry) -> base::Result<> {

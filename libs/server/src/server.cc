@@ -140,6 +140,7 @@ class Server::Running {
   void add_services(std::uint64_t seed);
   /// Adds what finds damage, rollbacks and differences, and what acts on them.
   void add_repairs(base::Env& env, bool existed);
+  void add_archive(base::Env& env, std::optional<Archiver::Target> target);
   /// The data of this member are wrong. Its clients shall go on elsewhere.
   void turn_away(base::Env& env);
   /// The same after a start, if the data were found wrong before.
@@ -180,6 +181,7 @@ class Server::Running {
   std::unique_ptr<ConcurrencyService> concurrency_;
   std::unique_ptr<GrpcMetrics> grpc_metrics_;
   std::unique_ptr<MetricsPage> metrics_page_;
+  std::optional<Lives> lives_;
   std::unique_ptr<Archiver> archiver_;  // null without --wal-archive
   std::optional<Replacements> replacements_;     // empty without a network
   std::optional<RepairService> repair_service_;  // the same
@@ -228,6 +230,10 @@ base::Result<> Server::Running::start(Options options) {
   check_permissions(config_.effective_data_dir(), logger_);
   ETCDPP_ASSIGN(keyring_, step("failed to create token provider", Keyring::open(config_, options.env, options.clock, logger_)));
   ETCDPP_TRY(open_audit_log(options.clock));
+  std::optional<Archiver::Target> archive;
+  if (!config_.wal_archive.empty()) {
+    ETCDPP_ASSIGN(archive, Archiver::Target::open(config_, options.env, options.clock));
+  }
   ETCDPP_ASSIGN(tls_.clients, step("listener failed", load_client_tls(config_, options.env, logger_)));
   ETCDPP_TRY(step("listener failed", bind_listeners()));
   if (config_.memory_mlock) ETCDPP_TRY(lock_memory());
@@ -251,7 +257,7 @@ base::Result<> Server::Running::start(Options options) {
   if (network_) repairs_->add_endpoint(network_->http());
   add_services(seed);
   add_repairs(env, existed);
-  if (!config_.wal_archive.empty()) archiver_ = std::make_unique<Archiver>(member_->basics(), member_->cluster(), member_->storage(), env);
+  add_archive(env, std::move(archive));
   threads_ = std::make_unique<Threads>(*member_, io_, core_, *watch_, readers_, archiver_.get(), [this, &env] { renew_self_signed(config_, env, logger_); });
   if (on_peer_port) on_peer_port({*member_, [this] { threads_->core().wake(); }});
   if (network_)
@@ -389,6 +395,14 @@ void Server::Running::add_repairs(base::Env& env, bool existed) {
     families.gauge("etcdpp_replacement_in_progress", "1 while this member, under a new id, waits for its promotion.", replacements_->in_progress());
   });
   network_->guard_against_rollback(*member_, existed);
+}
+
+void Server::Running::add_archive(base::Env& env, std::optional<Archiver::Target> target) {
+  lives_.emplace(member_->basics(), member_->cluster(), env, tls_.peers);
+  if (network_) lives_->add_endpoint(network_->http(), readers_);
+  if (!target) return;
+  archiver_ = std::make_unique<Archiver>(*member_, *lives_, env, *std::move(target));
+  metrics_page_->add([this](Families& families) { archiver_->collect(families); });
 }
 
 void Server::Running::add_services(std::uint64_t seed) {

@@ -75,9 +75,9 @@ def fill(count, size):
 
 def the_page():
     page = (ROOT / "docs/operations/backup.md").read_text()
-    commands = re.search(r"## In a bucket\n.*?```sh\n(.*?)```", page, re.S).group(1)
-    # The test has its own server and keys.
-    said = run(re.sub(r"^export .*\n", "", commands, flags=re.M).replace("s3://backups/", "s3://tests/"))
+    commands = re.search(r"## Snapshots in a bucket\n.*?```sh\n(.*?)```", page, re.S).group(1)
+    run("age-keygen -o backup.key && age-keygen -y backup.key > backup.pub")
+    said = run(commands.replace("s3://backups/", "s3://tests/"))
     (key,) = minio.keys("etcd/")
     check("the object is named", f"Snapshot saved at s3://tests/{key}\n" in said and key.endswith(".zst.age"), said)
     restored = Member(CTL, SERVER, str(work / "restored.etcd"), {"--name": "default"}).must_be_ready()

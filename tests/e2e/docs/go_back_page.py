@@ -16,14 +16,13 @@ import sys
 import tempfile
 
 from member import ENV, Member, check, check_equal, end, free_port, read
-from moments import await_moment
+from moments import await_archived
 from page import pattern, steps
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
 PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "operations", "go-back.md")
 WORK = tempfile.mkdtemp(prefix="etcdpp-go-back-page-")
 PLACES = {place: WORK + place for place in ("/var/lib/etcd", "/var/backups", "/etc/default", "/etc/systemd/system")}
-ARCHIVE = PLACES["/var/backups"] + "/etcd-archive"
 # Only root can give files away, and only to a user that exists.
 PRELUDE = """
 chown() { test "$1 $2" = "-R etcd:"; }
@@ -53,9 +52,9 @@ class Page:
     def lose_prefix(self):
         for key in ("/shop/bread", "/shop/cheese", "/other"):
             self.member.ctl("put", key, "fresh")
-        self.wanted = await_moment(self.member, ARCHIVE)
+        self.wanted = await_archived(self.member)
         check_equal("the prefix is lost", self.member.ctl("del", "--prefix", "/shop/"), (0, "2\n"))
-        await_moment(self.member, ARCHIVE)
+        await_archived(self.member)
 
     def moved(self, text):
         for place, here in PLACES.items():

@@ -8,19 +8,15 @@ import glob
 import os
 import shutil
 
-from member import check, check_equal, free_port, read, wait_until
+from member import check, check_equal, free_port, wait_until
+from moments import await_archived, databases, moment_of, pieces
 from restoring import CTL, PATIENCE, at, keys_in, run, run_parts, save_member, start, succeeds, write
 
 
 def moments(archive):
-    """(time, index, revision)"""
-    return [line.split() for path in sorted(glob.glob(f"{archive}/*/moments")) for line in read(path).splitlines()]
-
-
-def await_archive(member, archive):
-    index = member.call("/v3/maintenance/status", {})["raftAppliedIndex"]
-    wait_until("the moment is noted", lambda: any(index in moment[1:2] for moment in moments(archive)), PATIENCE)
-    wait_until("there is a database", lambda: glob.glob(f"{archive}/*/*.db"), PATIENCE, member.log)
+    """(time, index, revision) of the first database, and of the pieces after it."""
+    first = moment_of(databases(archive)[0])
+    return [first, *(it for it in map(moment_of, pieces(archive)) if it[1] > first[1])]
 
 
 def restored_keys(archive, directory, time):
@@ -36,24 +32,26 @@ def restored_member():
     succeeds("restore", CTL, "snapshot", "restore", "old.db", "--data-dir", directory)
     member = start(directory, {"--wal-archive": archive}).must_be_ready()
     member.ctl("put", "c", "value")
-    await_archive(member, archive)
-    member.ctl("del", "a")
+    await_archived(member)
     noted = moments(archive)
+    member.ctl("del", "a")
     check_equal("the first moment", restored_keys(archive, directory, noted[0][0]), ["a", "b"])
     check_equal("the last moment", restored_keys(archive, directory, noted[-1][0]), ["a", "b", "c"])
     text = succeeds("dry run", CTL, "restore", archive, directory, "--dry-run")
     check("the log is known to continue the database", "revisions 3 to 5" in text and "confirms" not in text, text)
     member.end(kill=True)
 
-    (chapter,) = glob.glob(f"{archive}/*")
-    theirs = [f"{chapter}/notes.tmp", f"{chapter}/{0:016x}-{0:016x}.wal.tmp"]
+    (life,) = glob.glob(f"{archive}/*")
+    theirs = [f"{life}/notes.part", f"{pieces(archive)[0]}.copy.part"]
+    write(unfinished := f"{pieces(archive)[0]}.part")
     for path in theirs:
         write(path)
     member = start(directory, {"--wal-archive": archive}).must_be_ready()
-    await_archive(member, archive)
+    await_archived(member)
     member.end()
-    check("files of others stay in the chapter", all(map(os.path.exists, theirs)))
-    check_equal("a restart needs no other database", len(glob.glob(f"{archive}/*/*.db")), 1)
+    check("files of others stay in the life", all(map(os.path.exists, theirs)))
+    check("what the killed process has left is removed", not os.path.exists(unfinished))
+    check_equal("a restart needs no other database", len(databases(archive)), 1)
 
 
 def restored_again():
@@ -69,7 +67,7 @@ def restored_again():
     check("its log is not applied to the database of the archive", code == 1 and "different clusters" in text, text)
     member.end()
     member = start(directory, {"--wal-archive": archive}).must_be_ready()
-    wait_until("it begins a chapter", lambda: len(glob.glob(f"{archive}/*/*.db")) == 2, PATIENCE, member.log)
+    wait_until("it begins a life", lambda: len(databases(archive)) == 2, PATIENCE, member.log)
     member.end()
 
 
@@ -77,10 +75,10 @@ def shared_with_another_cluster():
     archive, directory = at("archive"), at("third")
     succeeds("restore", CTL, "snapshot", "restore", "old.db", "--data-dir", directory, "--initial-cluster-token", "new")
     member = start(directory, {"--wal-archive": archive}).must_be_ready()
-    wait_until("it begins a chapter", lambda: len(glob.glob(f"{archive}/*/*.db")) == 3, PATIENCE, member.log)
+    wait_until("it begins a life", lambda: len(databases(archive)) == 3, PATIENCE, member.log)
     member.ctl("put", "third", "value")
     succeeds("restore", CTL, "restore", archive, directory, "--to-revision", "4", "--data-dir", "own")
-    check_equal("only the chapter of the named cluster counts", keys_in(at("own")), ["a", "b", "third"])
+    check_equal("only the life of the named cluster counts", keys_in(at("own")), ["a", "b", "third"])
     member.end()
 
 
@@ -104,10 +102,10 @@ def member_that_gets_a_snapshot():
     }
     learner = start(at("learner"), flags, peer_port=port, own_peer_url=True).must_be_ready()
     leader.ctl("put", "b", "value")
-    wait_until("the write is noted", lambda: any(moment[2:] == ["122"] for moment in moments(archive)), PATIENCE)
-    wait_until("the snapshot leads to a database", lambda: glob.glob(f"{archive}/*/*.db"), PATIENCE, learner.log)
+    wait_until("the learner has the write", lambda: "value" in learner.ctl("get", "b", "--consistency=s")[1], PATIENCE)
+    await_archived(learner)
     for time, _, revision in moments(archive):
-        expected = ["a", "b"] if revision == "122" else ["a"]
+        expected = ["a", "b"] if revision == 122 else ["a"]
         check_equal("each moment can be restored", restored_keys(archive, at("learner"), time), expected)
 
 

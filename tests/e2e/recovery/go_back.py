@@ -11,7 +11,6 @@ away, and bring a deleted prefix back.
 import argparse
 import base64
 import datetime
-import filecmp
 import glob
 import http.client
 import json
@@ -26,7 +25,7 @@ import time
 
 from etcd_tools import etcd_tools
 from member import ENV, Member, check, check_equal, end, wait_until
-from moments import await_moment
+from moments import await_archived, databases, pieces
 
 parser = argparse.ArgumentParser()
 parser.add_argument("ctl", type=os.path.abspath)
@@ -82,11 +81,6 @@ class Gateway:
         put = {"requestPut": {"key": encoded("no key"), "value": encoded("x" * 1_000_000)}}
         for _ in range(megabytes):
             self.call("kv/txn", compare=never, success=[put])
-
-
-def archived(archive):
-    """The segments of an archive, the oldest first."""
-    return sorted(glob.glob(f"{archive}/*/*.wal"))
 
 
 class History:
@@ -199,16 +193,15 @@ def restore(*arguments):
 
 
 def random_revisions():
-    """Each of these revisions is restored from the archive and the log of the member, which runs on."""
+    """Each of these revisions is restored from the archive, with or without the log of the member, which runs on."""
     member = Member(CTL, SERVER, at("history.etcd"), {"--wal-archive": at("archive"), "--snapshot-count": "500"}).must_be_ready()
     history = History(member)
     while history.revision < REVISIONS:
         history.step()
         if history.revision % 20 == 0:
             history.gateway.fill_log(1)
-    segments = wait_until("the archive has a segment", lambda: archived(at("archive")), PATIENCE) and archived(at("archive"))
+    await_archived(member)
     check("the member has compacted", any(b"compact" in json.dumps(line).encode() for line in dump("meta", at("history.etcd"))))
-    check("the archive has a part of the history", len(segments) == 1, segments)
     paths = [at("archive"), at("history.etcd")]
     _, foretold, err = restore(*paths, "--dry-run")
     check_equal("a dry run knows all revisions", foretold.get("reachable"), [{"first": 1, "last": history.revision}])
@@ -216,7 +209,7 @@ def random_revisions():
     chosen = RANDOM.sample(sorted(history.states), OPTIONS.restores - 2) + [2, history.revision]
     for revision in chosen:
         target = at(f"revision-{revision}.etcd")
-        code, told, err = restore(*paths, "--to-revision", str(revision), "--data-dir", target)
+        code, told, err = restore(*paths[: RANDOM.choice((1, 2))], "--to-revision", str(revision), "--data-dir", target)
         if not check(f"revision {revision} is restored", code == 0 and told["revision"] == revision, err):
             wrong += 1
             continue
@@ -252,7 +245,7 @@ def served(directory, server, state, flags):
 def killed_while_it_archives():
     """After each SIGKILL, the archive goes on where it was, and nothing in it is half a file."""
     directory, archive = at("killed.etcd"), at("killed-archive")
-    flags = {"--wal-archive": archive, "--max-wals": "0"}
+    flags = {"--wal-archive": archive, "--max-wals": "0", "--wal-archive-interval": "100ms"}
     for round_number in range(3):
         member = Member(CTL, SERVER, directory, flags).must_be_ready()
 
@@ -264,17 +257,17 @@ def killed_while_it_archives():
 
         thread = threading.Thread(target=load)
         thread.start()
-        before = len(archived(archive))
+        before = len(pieces(archive))
         # A file with a temporary name is one that is being written.
-        wait_until(f"round {round_number}: the member archives", lambda: glob.glob(f"{archive}/*/*.wal.tmp") or len(archived(archive)) > before + 1, PATIENCE)
+        wait_until(f"round {round_number}: the member archives", lambda: glob.glob(f"{archive}/*/*.part") or len(pieces(archive)) > before, PATIENCE)
         member.end(kill=True)
         thread.join()
     member = Member(CTL, SERVER, directory, flags).must_be_ready()
-    complete = sorted(glob.glob(f"{directory}/member/wal/*.wal"))[:-1]
-    wait_until("the archive has everything", lambda: len(archived(archive)) == len(complete), PATIENCE, lambda: (archived(archive), complete))
-    check_equal("there is one chapter", len(os.listdir(archive)), 1)
-    check("each archived segment equals that of the log", all(filecmp.cmp(a, b, shallow=False) for a, b in zip(archived(archive), complete)))
-    check("no temporary file is left", not glob.glob(f"{archive}/*/*.tmp"), glob.glob(f"{archive}/*/*.tmp"))
+    await_archived(member)
+    check_equal("there is one life", len(os.listdir(archive)), 1)
+    verified = member.ctl("archive", "verify", archive, "--all", seconds=PATIENCE)
+    check("each object is whole, and there is no gap", verified[0] == 0, verified)
+    wait_until("no temporary file is left", lambda: not glob.glob(f"{archive}/*/*.part"))
     member.end()
 
 
@@ -294,17 +287,21 @@ def archive_goes_missing():
     wait_until("a missing disk is counted", lambda: metric("etcdpp_archive_failures_total") > 0, PATIENCE)
     check("the log says what to do", "the log could not be archived" in member.log() and "is mounted" in member.log(), member.log()[-1000:])
     check_equal("the member serves without its archive", member.ctl("put", "key", "value"), (0, "OK\n"))
-    os.mkdir(at("not-mounted"))
-    small = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=20m", "tmpfs", at("not-mounted")], capture_output=True, check=False).returncode == 0
+    wait_until("a segment waits", lambda: metric("etcdpp_archive_waiting_segments") == 1, PATIENCE)
+    os.mkdir(at("small"))
+    small = subprocess.run(["mount", "-t", "tmpfs", "-o", "size=4k", "tmpfs", at("small")], capture_output=True, check=False).returncode == 0
+    with open(at("small/filler"), "wb") as filler:
+        filler.write(bytes(4096))
+    os.symlink(at("small"), at("not-mounted"))
     if small:
         failures = metric("etcdpp_archive_failures_total")
         wait_until("a full disk is counted", lambda: metric("etcdpp_archive_failures_total") > failures, PATIENCE)
-        check("a full disk has no part of a segment", not glob.glob(f"{archive}/*/*.wal"))
+        check("a full disk has no part of an object", not pieces(archive))
         check_equal("the member serves with a full archive", member.ctl("put", "key", "other"), (0, "OK\n"))
-        subprocess.run(["umount", "-l", at("not-mounted")], check=True)
+        subprocess.run(["umount", "-l", at("small")], check=True)
     else:
-        print("SKIPPED: a full disk, because this user may not mount one; a unit test of the archive has the same", flush=True)
-    wait_until("it is archived as soon as there is a disk", lambda: archived(archive), PATIENCE, lambda: member.log()[-1500:])
+        print("SKIPPED: a full disk, because this user may not mount one", flush=True)
+    await_archived(member)
     wait_until("nothing waits any more", lambda: metric("etcdpp_archive_waiting_segments") == 0, PATIENCE)
     member.end()
 
@@ -315,10 +312,10 @@ def deleted_prefix():
     for n in range(20):
         member.ctl("put", f"/shop/{n}", "wanted")
     member.ctl("put", "/other", "before")
-    wanted = await_moment(member, at("shop-archive"))
+    wanted = await_archived(member)
     check_equal("the prefix is deleted", member.ctl("del", "--prefix", "/shop/"), (0, "20\n"))
     member.ctl("put", "/other", "after")
-    await_moment(member, at("shop-archive"))
+    await_archived(member)
     code, told, err = restore(at("shop-archive"), at("shop.etcd"), "--to-time", wanted, "--data-dir", at("found.etcd"))
     check("the time is restored", code == 0 and told["revision"] == 22, (told, err))
     check_equal("the prefix is there again", {row["key"]: row["value"] for row in dump("export", at("found.etcd"))}, {f"/shop/{n}": "wanted" for n in range(20)} | {"/other": "before"})
@@ -338,11 +335,11 @@ def archive_that_begins_late():
     """The log of a restored member does not have its keys, so the archive needs a database to begin with."""
     archive, directory = at("late-archive"), at("found.etcd")
     member = Member(CTL, SERVER, directory, {"--name": "default", "--wal-archive": archive}).must_be_ready()
-    gateway = Gateway(member)
     member.ctl("put", "/first", "of the new member")
-    gateway.fill_log(70)
-    wait_until("the archive has a segment", lambda: archived(archive), PATIENCE, lambda: member.log()[-1500:])
-    check_equal("it has one database", len(glob.glob(f"{archive}/*/*.db")), 1)
+    await_archived(member)
+    check_equal("it has one database", len(databases(archive)), 1)
+    member.end()
+    member = Member(CTL, SERVER, directory, {"--name": "default"}).must_be_ready()
     member.ctl("put", "/second", "behind the archive")
     _, told, err = restore(archive, directory, "--dry-run")
     check_equal("it begins with its database", told.get("reachable"), [{"first": 22, "last": 24}])

@@ -14,7 +14,7 @@ import subprocess
 import urllib.request
 
 from member import check, check_equal, free_port, read, wait_until
-from moments import await_moment
+from moments import await_archived
 from restoring import (
     CTL,
     PATIENCE,
@@ -59,7 +59,7 @@ def one_state_for_all():
     old = start(at("old"), {"--wal-archive": at("archive")}).must_be_ready()
     old.ctl("put", "wanted", "value")
     old.ctl("lease", "grant", "5000")
-    await_moment(old, at("archive"))
+    await_archived(old)
     restore = (CTL, "restore", "archive", "old", "--data-dir", f"{AWKWARD}/m1", *FIRST)
     code, text = run(*restore, "--to-time", "0s", "--bump-revision", "100", "--mark-compacted")
     check("a duration is refused for a cluster", code == 1 and not os.path.exists(at(AWKWARD)), text)

@@ -14,6 +14,7 @@ import tempfile
 
 from kubernetes_values import deployment, namespace
 from member import ENV, Member, check, check_equal, end
+from moments import await_archived
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
 WORK = tempfile.mkdtemp(prefix="etcdpp-undelete-")
@@ -143,11 +144,14 @@ def files(store):
     store.fill({b"/later": b""})
     store.compact()
     store.undelete("--prefix", "/file/", code=1, says="--from")
+    if HAS_ARCHIVE:
+        await_archived(store)
     store.end()
     cases = [([f"{WORK}/old.db"], old), ([store.directory], new), ([store.directory, f"--rev={old_revision}"], old)]
     cases += [([f"{WORK}/old.db", "--from", f"{store.directory}/member/wal"], new)]
     if HAS_ARCHIVE:
-        cases += [([f"{WORK}/archive", "--from", store.directory], new)]
+        cases += [([f"{WORK}/archive", "--from", store.directory], new), ([f"{WORK}/archive"], new)]
+        cases += [([f"{WORK}/archive", f"--rev={old_revision}"], old), ([f"{WORK}/archive", "--all"], new)]
     other = Store("other")
     try:
         for words, expected in cases:

@@ -12,7 +12,8 @@ import re
 from pathlib import Path
 
 from member import check, check_equal, read
-from restoring import CTL, MVCCDUMP, at, run_parts, start, succeeds
+from moments import await_archived
+from restoring import CTL, MVCCDUMP, at, run, run_parts, start, succeeds
 
 WALDUMP = os.path.join(os.path.dirname(MVCCDUMP), "waldump")
 ROOT = "root:root"
@@ -81,6 +82,8 @@ def serves(fixture, directory, moment, name="default", flags=(), history=True):
         knows_users(what, ask, users, password=moment)
     header = json.loads(ask("put", "new", "value", "-w", "json"))["header"]
     check(f"{what} goes on", header["revision"] > wanted["header"]["revision"], header)
+    if flags:
+        await_archived(member)
     member.end()
 
 
@@ -101,8 +104,22 @@ def open_all():
         directory = restored(fixture, "from-archive", "restore", archive, "--to-revision", last)
         serves(fixture, directory, "at_end", history=False)
 
+        succeeds("a copy", "cp", "-al", archive, fixture.file("shared"))
         serves(fixture, "m1.etcd", "at_end", "m1", {"--wal-archive": archive})
-        check_equal("the member continues the chapter of the archive", len(fixture.chapters()), 1)
+        told = json.loads(succeeds("a dry run", CTL, "restore", archive, "--dry-run", "-w", "json"))
+        check_equal("the member continues the archive", told["reachable"], [{"first": 1, "last": int(last) + 1}])
+        directory = restored(fixture, "from-both", "restore", archive, "--to-revision", last)
+        serves(fixture, directory, "at_end", history=False)
+        restored(fixture, "first-time", "restore", archive, "--to-time", told["firstTime"])
+
+        empty = start(fixture.file("empty"), {"--wal-archive": fixture.file("shared")}).must_be_ready()
+        await_archived(empty)
+        empty.end()
+        check(
+            "a new cluster does not hide it",
+            "--life format-1" in run(CTL, "restore", fixture.file("shared"), "--latest")[1],
+        )
+        restored(fixture, "chosen", "restore", fixture.file("shared"), "--life", "format-1", "--latest")
 
 
 run_parts(open_all)

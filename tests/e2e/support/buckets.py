@@ -1,4 +1,4 @@
-"""A real MinIO on loopback, and a proxy before it that misbehaves on demand. As a program, this only fetches MinIO."""
+"""A real MinIO or Garage on loopback, and a proxy before it that misbehaves. As a program, this only fetches MinIO."""
 
 import fcntl
 import hashlib
@@ -19,7 +19,7 @@ from pathlib import Path
 
 from member import ENV, free_port, read, wait_until
 
-PACKAGE = "minio-server=2025.01.20"
+PACKAGES = {"minio": "minio-server=2025.01.20", "garage": "garage=2.2.0"}
 KEY, SECRET = "test-key", "test/secret+sesame"
 REGION = "test-region"
 BUCKET = "tests"
@@ -30,37 +30,37 @@ def skip(why):
     sys.exit(77)
 
 
-def minio_program():
+def program_named(name):
     """That in PATH, or conda-forge's, which is fetched once into the build directory."""
-    if found := shutil.which("minio"):
+    if found := shutil.which(name):
         return found
     build = Path(os.environ.get("BIN") or Path(__file__).resolve().parents[3] / "build/release/bin").parent
-    prefix = build / "minio"
-    with open(build / "minio.lock", "w") as lock:
+    prefix, package = build / name, PACKAGES[name]
+    with open(build / f"{name}.lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not (prefix / "complete").exists():
             if not shutil.which("micromamba"):
-                skip("neither minio nor micromamba is in PATH")
+                skip(f"neither {name} nor micromamba is in PATH")
             shutil.rmtree(prefix, ignore_errors=True)
-            command = ["micromamba", "create", "-qy", "-p", prefix, "--override-channels", "-c", "conda-forge", PACKAGE]
+            command = ["micromamba", "create", "-qy", "-p", prefix, "--override-channels", "-c", "conda-forge", package]
             done = subprocess.run(command, capture_output=True, text=True, check=False)
             if done.returncode != 0:
-                skip(f"micromamba cannot install {PACKAGE}: {done.stderr[-300:]}")
+                skip(f"micromamba cannot install {package}: {done.stderr[-300:]}")
             (prefix / "complete").touch()
-    return prefix / "bin/minio"
+    return prefix / "bin" / name
 
 
-def signed(method, host, path, query, body, service):
+def signed(method, host, path, query, body, service, credentials=(KEY, SECRET)):
     """The headers of AWS's Signature Version 4."""
     now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
     headers = {"host": host, "x-amz-content-sha256": hashlib.sha256(body).hexdigest(), "x-amz-date": now}
     names, scope = ";".join(headers), f"{now[:8]}/{REGION}/{service}/aws4_request"
     lines = [method, path, query, *(f"{n}:{v}" for n, v in headers.items()), "", names, headers["x-amz-content-sha256"]]
     text = f"AWS4-HMAC-SHA256\n{now}\n{scope}\n" + hashlib.sha256("\n".join(lines).encode()).hexdigest()
-    key = f"AWS4{SECRET}".encode()
+    key = f"AWS4{credentials[1]}".encode()
     for part in (*scope.split("/"), text):
         key = hmac.digest(key, part.encode(), "sha256")
-    fields = f"Credential={KEY}/{scope}, SignedHeaders={names}, Signature={key.hex()}"
+    fields = f"Credential={credentials[0]}/{scope}, SignedHeaders={names}, Signature={key.hex()}"
     return headers | {"authorization": f"AWS4-HMAC-SHA256 {fields}"}
 
 
@@ -68,32 +68,25 @@ def fields(name, document):
     return re.findall(f"<{name}>(.*?)</{name}>", document.decode())
 
 
-class Minio:
+class Server:
     """It has the bucket BUCKET. `env` leads programs to it, and to nothing of the caller's."""
 
+    address = f"s3://{BUCKET}"
+    credentials = (KEY, SECRET)
+
     def __init__(self, folder):
-        program, self.port = minio_program(), free_port()
+        self.folder, self.port = Path(folder), free_port()
         clean = {k: v for k, v in ENV.items() if not k.startswith(("AWS_", "MINIO_", "ETCDPP_S3", "ETCDPP_BACKUP"))}
         clean["HOME"] = str(folder)
         self.env = clean | {
             "AWS_ENDPOINT_URL": f"http://127.0.0.1:{self.port}",
             "AWS_REGION": REGION,
-            "AWS_ACCESS_KEY_ID": KEY,
-            "AWS_SECRET_ACCESS_KEY": SECRET,
+            "AWS_ACCESS_KEY_ID": self.credentials[0],
+            "AWS_SECRET_ACCESS_KEY": self.credentials[1],
         }
-        settings = {
-            "MINIO_UPDATE": "off",
-            "MINIO_BROWSER": "off",
-            "MINIO_ROOT_USER": KEY,
-            "MINIO_ROOT_PASSWORD": SECRET,
-            "MINIO_SITE_REGION": REGION,
-            "MINIO_DOMAIN": "localhost",
-            # Otherwise it refuses a disk that it takes for the system's.
-            "MINIO_CI_CD": "on",
-        }
-        self.log = Path(folder) / "minio.log"
+        self.log = self.folder / "store.log"
+        command, settings = self.prepare()
         with open(self.log, "wb") as log:
-            command = [program, "server", Path(folder) / "minio", "--address", f"127.0.0.1:{self.port}"]
             self.process = subprocess.Popen(command, stdout=log, stderr=log, env=clean | settings)
 
     def __enter__(self):
@@ -101,7 +94,7 @@ class Minio:
             with suppress(OSError):
                 return self.request("PUT", "")[0] in (200, 409)
 
-        if not wait_until("MinIO makes a bucket", has_bucket, 180, lambda: read(self.log)):
+        if not wait_until("the server makes a bucket", has_bucket, 180, lambda: read(self.log)):
             self.__exit__()
             sys.exit(1)
         return self
@@ -122,7 +115,7 @@ class Minio:
     def request(self, method, key, body=b"", query=()):
         path = urllib.parse.quote(f"/{BUCKET}/{key}")
         text = urllib.parse.urlencode(sorted(dict(query).items()))
-        headers = signed(method, f"127.0.0.1:{self.port}", path, text, body, "s3")
+        headers = signed(method, f"127.0.0.1:{self.port}", path, text, body, "s3", self.credentials)
         return self.send(method, f"{path}?{text}", body, headers)
 
     def put(self, key, body):
@@ -132,11 +125,39 @@ class Minio:
         status, body, _ = self.request("GET", key)
         return body if status == 200 else None
 
+    def delete(self, key):
+        assert self.request("DELETE", key)[0] == 204
+
     def keys(self, prefix=""):
-        return fields("Key", self.request("GET", "", query={"list-type": 2, "prefix": prefix})[1])
+        found, query = [], {"list-type": 2, "prefix": prefix}
+        while page := fields("Key", self.request("GET", "", query=query)[1]):
+            found += page
+            query["start-after"] = page[-1]
+        return found
 
     def unfinished_uploads(self):
         return fields("UploadId", self.request("GET", "", query={"uploads": ""})[1])
+
+
+class Minio(Server):
+    def prepare(self):
+        settings = {
+            "MINIO_UPDATE": "off",
+            "MINIO_BROWSER": "off",
+            "MINIO_ROOT_USER": KEY,
+            "MINIO_ROOT_PASSWORD": SECRET,
+            "MINIO_SITE_REGION": REGION,
+            "MINIO_DOMAIN": "localhost",
+            # Otherwise it refuses a disk that it takes for the system's.
+            "MINIO_CI_CD": "on",
+        }
+        return [
+            program_named("minio"),
+            "server",
+            self.folder / "minio",
+            "--address",
+            f"127.0.0.1:{self.port}",
+        ], settings
 
     def temporary_credentials(self):
         """The element Credentials, as MinIO's own STS gives it."""
@@ -144,6 +165,39 @@ class Minio:
         headers = signed("POST", f"127.0.0.1:{self.port}", "/", "", body, "sts")
         answer = self.send("POST", "/", body, headers | {"content-type": "application/x-www-form-urlencoded"})[1]
         return re.search(b"<Credentials>.*</Credentials>", answer, re.S).group()
+
+
+class Garage(Server):
+    """It overwrites objects in silence, whatever a request demands."""
+
+    credentials = ("GK" + "1" * 24, "2" * 64)
+
+    def prepare(self):
+        rpc = f"127.0.0.1:{free_port()}"
+        (self.folder / "garage.toml").write_text(f"""
+            metadata_dir = "{self.folder}/garage/meta"
+            data_dir = "{self.folder}/garage/data"
+            replication_factor = 1
+            rpc_bind_addr = "{rpc}"
+            rpc_public_addr = "{rpc}"
+            rpc_secret = "{os.urandom(32).hex()}"
+            [s3_api]
+            s3_region = "{REGION}"
+            api_bind_addr = "127.0.0.1:{self.port}"
+        """)
+        self.command = [program_named("garage"), "-c", self.folder / "garage.toml"]
+        return [*self.command, "server"], {}
+
+    def __enter__(self):
+        def garage(*words):
+            return subprocess.run([*self.command, *words], capture_output=True, text=True, check=False)
+
+        wait_until("Garage runs", lambda: garage("status").returncode == 0, 180, lambda: read(self.log))
+        garage("layout", "assign", "-z", "test", "-c", "10G", garage("node", "id", "-q").stdout[:16])
+        garage("layout", "apply", "--version", "1")
+        garage("key", "import", "--yes", *self.credentials)
+        garage("key", "allow", "--create-bucket", self.credentials[0])
+        return super().__enter__()
 
 
 class Exchange(http.server.BaseHTTPRequestHandler):
@@ -161,8 +215,8 @@ class Exchange(http.server.BaseHTTPRequestHandler):
         pass
 
     def ask(self):
-        """MinIO's answer."""
-        return self.server.minio.send(self.command, self.path, self.body, dict(self.headers))
+        """The server's answer."""
+        return self.server.store.send(self.command, self.path, self.body, dict(self.headers))
 
     def answer(self, status, body=b"", headers=(), cut_after=None):
         self.send_response_only(status)
@@ -187,9 +241,9 @@ class Exchange(http.server.BaseHTTPRequestHandler):
 class Proxy(http.server.ThreadingHTTPServer):
     """Gives each Exchange to `rule`. With an identity of certificates.py, it speaks TLS."""
 
-    def __init__(self, minio, rule=Exchange.pass_on, identity=None):
+    def __init__(self, store, rule=Exchange.pass_on, identity=None):
         super().__init__(("127.0.0.1", free_port()), Exchange)
-        self.minio, self.rule = minio, rule
+        self.store, self.rule = store, rule
         if identity:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(identity.cert, identity.key)
@@ -208,4 +262,4 @@ class Proxy(http.server.ThreadingHTTPServer):
 
 
 if __name__ == "__main__":
-    print(minio_program())
+    print(program_named("minio"))

@@ -1,17 +1,40 @@
-"""The times that an archive knows."""
+"""What an archive has, as the names of its objects tell it."""
 
 import datetime
 import glob
+import os
 import time
 
-from member import read, wait_until
+from member import wait_until
+from members import metric
 
 
-def await_moment(member, archive):
-    """Waits until the archive has noted the member's present state. Returns a time that restores that state."""
-    index = member.call("/v3/maintenance/status", {})["raftAppliedIndex"]
-    files = f"{archive}/*/moments"
-    wait_until("the moment is noted", lambda: any(f" {index} " in read(path) for path in glob.glob(files)), 120)
-    now = datetime.datetime.now(datetime.UTC)
+def pieces(archive):
+    return sorted(glob.glob(f"{archive}/*/*.wal.zst"))
+
+
+def databases(archive):
+    return sorted(glob.glob(f"{archive}/*/*.db.zst"))
+
+
+def rfc3339(moment):
+    return moment.isoformat(timespec="milliseconds").replace("+00:00", "Z")
+
+
+def moment_of(name):
+    """(time, index, revision)"""
+    index, revision, when = os.path.basename(name).split("-")[:3]
+    return rfc3339(datetime.datetime.fromisoformat(when)), int(index), int(revision)
+
+
+def now():
+    moment = datetime.datetime.now(datetime.UTC)
     time.sleep(0.002)  # Moments count in milliseconds, and the next one must be later.
-    return now.isoformat(timespec="milliseconds").replace("+00:00", "Z")
+    return rfc3339(moment)
+
+
+def await_archived(member):
+    """Waits until the member's present state can be restored. Returns a time that restores that state."""
+    index = metric(member, "etcd_server_proposals_committed_total")
+    wait_until("the state is archived", lambda: metric(member, "etcdpp_archive_index") >= index, 120, member.log)
+    return now()

@@ -141,6 +141,9 @@ func TestGHSA_528j_CVE_2021_28235_PR_20941_NoPasswordOrTokenIsShownOrStored(t *t
 			must(0, filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error {
 				if err == nil && entry.Type().IsRegular() {
 					content := must(os.ReadFile(path))
+					if strings.HasSuffix(path, ".zst") {
+						content = must(exec.Command("zstd", "-dc", path).Output())
+					}
 					if hashes += bytes.Count(content, []byte("$2a$04$")); bytes.Contains(content, []byte(password)) {
 						t.Errorf("%s has the password", path)
 					}

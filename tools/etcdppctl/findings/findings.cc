@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "rules.h"
+#include "text/go_text.h"
 
 namespace etcdpp::ctl {
 namespace {
@@ -27,9 +28,9 @@ std::vector<MemberAnswer> members_on_pages(const std::vector<EndpointAnswer>& gi
 
 Findings apply_rules(const ClusterReport& report) {
   Findings found;
-  for (const auto rule :
-       {look_at_access, look_at_endpoints, look_at_absence, look_at_leadership, look_at_links, look_at_clocks,
-        look_at_certificates, look_at_keys, look_at_repairs, look_at_disks, look_at_quota, look_at_members})
+  for (const auto rule : {look_at_access, look_at_endpoints, look_at_absence, look_at_leadership, look_at_links,
+                          look_at_clocks, look_at_certificates, look_at_keys, look_at_repairs, look_at_disks,
+                          look_at_quota, look_at_archives, look_at_members})
     rule(report, found);
   std::ranges::stable_sort(found, {}, &Finding::id);
   return found;
@@ -73,6 +74,10 @@ std::string listed(const std::vector<std::string>& names) {
   for (std::size_t i = 0; i < names.size(); ++i)
     text += (i == 0 ? "" : i + 1 < names.size() ? ", " : " and ") + names[i];
   return text;
+}
+
+std::string seconds_text(std::int64_t seconds) {
+  return go_duration(std::chrono::seconds(std::clamp<std::int64_t>(seconds, 0, 1'000'000'000)));
 }
 
 Finding offering(Finding finding, const std::vector<base::ShellCommand>& commands,

@@ -293,6 +293,7 @@ std::vector<Trouble> troubles_of_data() {
 
       {{"member-damaged"}, [](Report& r) { m(r, 3).page.scrub_found_damage = true; }},
       {{"repair-running"}, [](Report& r) { m(r, 3).page.refilling = true, only_page(m(r, 3), kNoGrpc); }},
+      {{"archive-behind"}, [](Report& r) { m(r, 3).page.archive_lag_seconds = 90; }},
       {{"disk-stalls"}, [](Report& r) { m(r, 3).page.commit_overdue_seconds = 9; }},
       {{"disk-full", "disk-full", "disk-full", "puts-refused"}, [](Report& r) { refuse_puts(r), fill(r, 9, 9, 1); }},
       {{"disk-full", "disk-full", "disk-full", "puts-refused"},

@@ -32,6 +32,7 @@ void look_at_keys(const ClusterReport& report, Findings& found);
 void look_at_repairs(const ClusterReport& report, Findings& found);
 void look_at_disks(const ClusterReport& report, Findings& found);
 void look_at_quota(const ClusterReport& report, Findings& found);
+void look_at_archives(const ClusterReport& report, Findings& found);
 /// What else the status of a member shows: its progress, its list of members, its version.
 void look_at_members(const ClusterReport& report, Findings& found);
 
@@ -45,6 +46,8 @@ bool is_about_access(Obstacle obstacle);
 bool is_refused_to_peers(const ClusterReport& report, const MemberAnswer& answer);
 /// "a", "a and b", "a, b and c".
 std::string listed(const std::vector<std::string>& names);
+/// "1m30s". A member may tell any number, so it is kept between 0 and some decades.
+std::string seconds_text(std::int64_t seconds);
 /// The finding with its commands or, if they cannot run yet, with the reason.
 Finding offering(Finding finding, const std::vector<base::ShellCommand>& commands,
                  const std::optional<std::string>& obstacle);

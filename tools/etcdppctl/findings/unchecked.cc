@@ -56,6 +56,19 @@ void note_repairs(const ClusterReport& report, std::vector<std::string>& notes) 
   }
 }
 
+void note_archive(const ClusterReport& report, std::vector<std::string>& notes) {
+  const auto progress = [](const MemberAnswer& one) { return std::pair(one.page.archives, one.page.archived_seconds); };
+  const MemberAnswer& best = *std::ranges::max_element(report.members, {}, progress);
+  const PageFacts& page = best.page;
+  if (!page.archives) return;
+  if (page.archived_seconds == 0) return notes.push_back(best.title() + " has archived no write since its start.");
+  notes.push_back(fmt::format("The newest archived write is {} old{}.",
+                              seconds_text(page.time_seconds.value_or(report.now_seconds) - page.archived_seconds),
+                              page.archive_lag_seconds == 0 ? ""
+                                                            : ", and later ones have waited for up to " +
+                                                                  seconds_text(page.archive_lag_seconds)));
+}
+
 }  // namespace
 
 std::vector<std::string> notes_of(const ClusterReport& report) {
@@ -70,6 +83,7 @@ std::vector<std::string> notes_of(const ClusterReport& report) {
   note_pages(report, notes);
   note_hashes(report, notes);
   note_repairs(report, notes);
+  note_archive(report, notes);
   for (const EndpointAnswer& answer : report.given)
     if (answer.obstacle == Obstacle::kGrpcProxy)
       notes.push_back("The endpoint " + answer.endpoint + " is a gRPC proxy. Where it forwards to is not checked.");

@@ -21,6 +21,7 @@ constexpr std::pair<std::string_view, bool PageFacts::*> kSwitches[] = {
     {"etcd_server_is_leader", &PageFacts::leads},
     {"etcd_server_is_learner", &PageFacts::learner},
     {"etcd_server_snapshot_apply_in_progress_total", &PageFacts::installs_snapshot},
+    {"etcdpp_archive_interval_seconds", &PageFacts::archives},
     {"etcdpp_state_diverged", &PageFacts::diverged},
     {"etcdpp_scrub_damaged", &PageFacts::scrub_found_damage},
     {"etcdpp_repair_waiting", &PageFacts::awaits_repair},
@@ -32,6 +33,9 @@ constexpr std::pair<std::string_view, bool PageFacts::*> kSwitches[] = {
 constexpr std::pair<std::string_view, std::int64_t PageFacts::*> kNumbers[] = {
     {"etcd_debugging_mvcc_compact_revision", &PageFacts::compact_revision},
     {"etcd_server_quota_backend_bytes", &PageFacts::quota_bytes},
+    {"etcdpp_archive_interval_seconds", &PageFacts::archive_interval_seconds},
+    {"etcdpp_archive_lag_seconds", &PageFacts::archive_lag_seconds},
+    {"etcdpp_archive_newest_write_timestamp_seconds", &PageFacts::archived_seconds},
     {"etcdpp_commit_overdue_seconds", &PageFacts::commit_overdue_seconds},
     {"etcdpp_repair_received_bytes", &PageFacts::refilled_bytes},
     {"etcdpp_repair_last_timestamp_seconds", &PageFacts::last_repair_seconds},

@@ -56,6 +56,11 @@ struct PageFacts {
   std::int64_t refilled_bytes = 0;
   std::int64_t last_repair_seconds = 0;  ///< since 1970; 0 if there was none
 
+  bool archives = false;
+  std::int64_t archived_seconds = 0;  ///< the time of the newest archived write, since 1970; 0 if there is none
+  std::int64_t archive_lag_seconds = 0;
+  std::int64_t archive_interval_seconds = 0;
+
   std::int64_t quota_bytes = 0;
   bool disk_full = false;
   bool refuses_puts = false;                      ///< because no majority has room

@@ -69,6 +69,7 @@ inline constexpr auto kFindingIds = std::to_array<std::string_view>({
     "member-lists-differ",
     "wrong-client-url",
     "endpoint-silent",
+    "archive-behind",
     "certificate-expires",
     "fragmented",
     "learner-ready",

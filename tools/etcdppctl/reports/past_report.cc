@@ -53,7 +53,7 @@ std::vector<std::string> PastReport::notes() const {
   found.insert(found.end(), doubts.begin(), doubts.end());
   const recovery::Times& times = history.times;
   if (moment && !times.after)
-    found.push_back("The archives know no later time than " + utc(*moment) + ". If the log has later changes, `--to-revision` reaches them.");
+    found.push_back("The archives know no later time than " + utc(*moment) + ". If a data directory has later changes, name it, and use `--latest` or `--to-revision`.");
   else if (moment)
     found.push_back("This is the state of " + utc(*moment) + ". The next one that the archives know is that of " + utc(*times.after) + ", with revision " + std::to_string(times.after->revision) + ".");
   if (point && !moment && point->way.database && point->way.revision == point->revision)

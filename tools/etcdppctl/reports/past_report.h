@@ -17,7 +17,7 @@ struct PastReport {
   recovery::History history{};
   /// The restored state. Empty if a dry run was asked for no certain one.
   std::optional<recovery::PastPoint> point{};
-  /// The moment that --to-time has chosen.
+  /// The moment that --to-time or --latest has chosen.
   std::optional<wal::Moment> moment{};
   /// Only a dry run finds out what else could be restored.
   std::vector<recovery::RevisionRange> ranges{};
@@ -28,6 +28,8 @@ struct PastReport {
   /// What was restored, and how to go on.
   std::string start{};
   CommandsAfterRestore commands{};
+  /// The id of the life in the archive, if one was used.
+  std::string life{};
 
   /// A row for each source, with the columns kPastHeadings.
   std::vector<std::vector<std::string>> rows() const;

@@ -44,9 +44,14 @@ bool needs_unpacking(const std::string& address) {
 base::Error UnpackedSnapshot::about_object(base::Error error) const {
   std::string& text = error.context;
   if (text.contains("mvccdump")) text += " (mvccdump needs a plain file, which `age -d` and `zstd -d` make)";
+  text = with_address(std::move(text), path, address);
+  return error;
+}
+
+std::string with_address(std::string text, const std::string& path, const std::string& address) {
   for (std::size_t at = 0; (at = text.find(path, at)) != std::string::npos; at += address.size())
     text.replace(at, path.size(), address);
-  return error;
+  return text;
 }
 
 base::Result<UnpackedSnapshot> unpack_snapshot(const std::string& address,

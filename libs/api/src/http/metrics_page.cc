@@ -155,12 +155,6 @@ void MetricsPage::collect_disk(Families& families) const {
   families.histogram("etcd_snap_fsync_duration_seconds", "Time of the fsync of one .snap file.", metrics.snapshot_sync);
   families.histogram("etcd_snap_db_save_total_duration_seconds", "Time to store a database from another member.", metrics.received_database_save);
   families.histogram("etcd_snap_db_fsync_duration_seconds", "Time of the last sync of such a database.", metrics.received_database_sync);
-  if (!basics_.config.wal_archive.empty()) {
-    families.counter("etcdpp_archive_segments_total", "Segments of the log copied into --wal-archive.", number(metrics.archived_segments.value()));
-    families.counter("etcdpp_archive_failures_total", "Attempts to write to --wal-archive that failed.", number(metrics.archive_failures.value()));
-    families.counter("etcdpp_archive_gaps_total", "Times that the log was deleted before it could be archived.", number(metrics.archive_gaps.value()));
-    families.gauge("etcdpp_archive_waiting_segments", "Complete segments that are not archived yet.", number(metrics.archive_waiting.load()));
-  }
   if (audit_log_) {
     families.counter("etcdpp_audit_written_lines_total", "Lines written to --audit-log.", number(audit_log_->written()));
     families.counter("etcdpp_audit_dropped_lines_total", "Lines that --audit-log could not take, or not fast enough.", number(audit_log_->dropped()));

@@ -1,125 +1,231 @@
 #include "archiver.h"
 
-#include <optional>
+#include <algorithm>
 #include <utility>
 
+#include <etcdpp/base/random.h>
+#include <etcdpp/config/duration.h>
+#include <etcdpp/config/write_advice.h>
 #include <etcdpp/state/errc.h>
 
-namespace etcdpp::server {
+#include "local_archive.h"
 
+namespace etcdpp::server {
 namespace {
 
-constexpr base::Duration kArchiveInterval = std::chrono::seconds(1);
-/// The pause after each MiB while the log is slow, and between two looks whether a commit is there.
-constexpr base::Duration kPauseForLog = std::chrono::milliseconds(20);
-/// An archive that hangs for longer than this does not get the early export.
-constexpr base::Duration kEarlyExportLife = std::chrono::minutes(1);
+constexpr base::Duration kIntervalForDirectory = std::chrono::seconds(1);
+constexpr base::Duration kIntervalForBucket = std::chrono::seconds(5);
+constexpr base::Duration kLookForWork = std::chrono::seconds(1);
+constexpr base::Duration kArchiveGlance = std::chrono::milliseconds(20);
+constexpr base::Duration kLongestArchivePause = std::chrono::seconds(8);
+constexpr base::Duration kTellFailureEach = std::chrono::minutes(1);
+constexpr base::Duration kTimeForLastWrites = std::chrono::seconds(2);
 
-wal::Moment present_moment(const base::Clock& clock, const mvcc::ViewRef& view) { return {clock.wall_milliseconds(), view->applied_index, view->revision}; }
+base::Duration archive_interval(const config::Config& config) {
+  if (config.wal_archive_interval != base::Duration{}) return std::max(config.wal_archive_interval, kArchiveGlance);
+  return objects::is_in_bucket(config.wal_archive) ? kIntervalForBucket : kIntervalForDirectory;
+}
+
+void log_archive_failure(const Basics& basics, const base::Error& why) {
+  const std::string& place = basics.config.wal_archive;
+  const bool read_only = why.code == std::errc::read_only_file_system;
+  basics.logger.warn(
+      std::string("the log could not be archived; the member goes on, and tries again. ") +
+          (objects::is_in_bucket(place)
+               ? "Check the bucket, and the settings and rights for it"
+               : "Make room in the archive, or check that its disk is mounted and can be written"),
+      {{"archive", place}, {"error", why.message() + (read_only ? config::advice_for_writing(why.code, place) : "")}});
+}
 
 }  // namespace
 
-Archiver::Archiver(const Basics& basics, const Cluster& cluster, const Storage& storage, base::Env& env)
-    : basics_(basics),
-      storage_(storage),
-      archive_({.env = env,
-                .clock = basics.clock,
-                .logger = basics.logger,
-                .metrics = basics.metrics,
-                .archive = basics.config.wal_archive,
-                .log_directory = basics.config.effective_wal_dir(),
-                .owner = {cluster.state().member_id, cluster.state().cluster_id},
-                .applied_index = [this] { return storage_.views().applied_index(); },
-                .export_database = [this] { return export_database(); },
-                .pace = [this] { return pace(); },
-                .opened = present_moment(basics.clock, storage.views().current())}),
-      store_(storage.views().current()->store),
-      early_(std::make_shared<PendingExport>()),
-      early_until_(basics.clock.now() + kEarlyExportLife) {
-  note_moment();
-  const std::lock_guard lock(early_->mutex);
-  early_->exported = exchange::Export::begin(storage.database());
+base::Result<Archiver::Target> Archiver::Target::open(const config::Config& config, base::Env& env,
+                                                      const base::Clock& clock) {
+  auto recipients = packing::read_recipients(config.wal_archive_recipients, config.wal_archive_recipients_file);
+  if (!recipients)
+    return base::Error(recipients.error().code, "the recipients of --wal-archive: " + recipients.error().context);
+  Target target{.recipients = *std::move(recipients),
+                .deadline = std::make_shared<std::atomic<base::Instant>>(base::Instant::max())};
+  const auto is_over = [&clock, deadline = target.deadline] { return clock.now() >= deadline->load(); };
+  for (auto* const store : {&target.for_shipper, &target.for_keeper}) {
+    auto opened = objects::open_store(config.wal_archive, {.env = &env, .cancelled = is_over});
+    if (!opened) return base::Error(opened.error().code, "--wal-archive: " + opened.error().context);
+    *store = *std::move(opened);
+  }
+  return target;
 }
 
+Archiver::Archiver(Member& member, Lives& lives, base::Env& env, Target target)
+    : member_(member),
+      lives_(lives),
+      target_(std::move(target)),
+      writer_{.env = env,
+              .clock = member.clock(),
+              .logger = member.basics().logger,
+              .log_directory = member.config().effective_wal_dir(),
+              .member_id = member.state().member_id,
+              .id = base::random_seed(),
+              .recipients = target_.recipients},
+      interval_(archive_interval(member.config())),
+      exports_(member.storage(), member.clock()),
+      keeper_({
+          .writer = writer_,
+          .store = *target_.for_keeper,
+          .export_database =
+              [this](std::uint64_t least) { return exports_.take(least, [this] { return rest(kArchiveGlance); }); },
+          .pace = [this](std::size_t) { return pace(); },
+          .retention = config::parse_days(member.config().wal_archive_retention).value_or(base::Duration{}),
+      }),
+      shipper_({
+          .writer = writer_,
+          .store = *target_.for_shipper,
+          .keeper = keeper_,
+          .life =
+              [this](const std::optional<archive::Life>& ended) {
+                const archive::Life life = lives_.agree(ended);
+                remove_unfinished_objects(writer_, member_.config().wal_archive, life);
+                return life;
+              },
+          .applied = [this](std::uint64_t wanted) { return caught_up(wanted); },
+          .beginning =
+              [this] {
+                return beginning_after_format_1(writer_, member_.config().wal_archive).value_or(store_began_at_);
+              },
+      }),
+      store_(member.storage().views().current()->store),
+      store_began_at_(member.storage().views().applied_index()) {}
+
 void Archiver::start() {
-  const auto started = threads_.start([this] {
-    do step();
-    while (sleep(kArchiveInterval));
-    // The end of the member is a moment, too.
-    note_moment();
-    step();
-  });
-  if (!started)
-    basics_.logger.error("the log is not archived, since a thread could not be started; look at the limits of threads and memory of this process, and start again",
-                         {{"error", started.error().message()}});
+  for (const auto run : {&Archiver::run_shipper, &Archiver::run_keeper}) {
+    if (const auto started = threads_.start([this, run] { (this->*run)(); }); !started)
+      writer_.logger.error(
+          "the log is not archived, since a thread could not be started; look at the limits of threads and memory of "
+          "this process, and start again",
+          {{"error", started.error().message()}});
+  }
 }
 
 void Archiver::stop() {
   {
     const std::lock_guard lock(mutex_);
-    stopping_ = true;
+    if (std::exchange(stopping_, true)) return;
   }
+  *target_.deadline = writer_.clock.now() + kTimeForLastWrites;
   changed_.notify_all();
   threads_.join();
 }
 
-void Archiver::note_moment() {
-  const mvcc::ViewRef view = storage_.views().current();
-  bool replaced = false;
-  {
-    const std::lock_guard lock(mutex_);
-    replaced = std::exchange(store_, view->store) != view->store;
-    if (basics_.clock.now() > early_until_) early_.reset();
-  }
-  if (!replaced) return archive_.note(present_moment(basics_.clock, view));
-  // This moment is left out, because the export may begin behind it.
-  auto begun = begin_export();
-  const std::lock_guard lock(mutex_);
-  early_ = std::move(begun);
-  early_until_ = basics_.clock.now() + kEarlyExportLife;
-  replaced_ = true;
-}
-
-void Archiver::step() {
-  {
-    const std::lock_guard lock(mutex_);
-    taken_ = std::exchange(early_, nullptr);
-    if (std::exchange(replaced_, false)) archive_.note_snapshot();
-  }
-  archive_.step();
-  taken_.reset();
-}
-
-bool Archiver::sleep(base::Duration duration) {
+bool Archiver::rest(base::Duration time) {
   std::unique_lock lock(mutex_);
-  return !changed_.wait_for(lock, duration, [this]() ETCDPP_WITH_LOCK(mutex_) { return stopping_; });
+  return !changed_.wait_for(lock, time, [this]() ETCDPP_WITH_LOCK(mutex_) { return stopping_; });
+}
+
+bool Archiver::repeat(const std::function<base::Result<base::Duration>()>& step) {
+  base::Duration pause{};
+  base::Instant tell_again{};
+  while (true) {
+    const base::Instant began = writer_.clock.now();
+    const base::Result<base::Duration> next = step();
+    if (next) {
+      if (std::exchange(pause, {}) != base::Duration{})
+        writer_.logger.info("the log is archived again", {{"archive", member_.config().wal_archive}});
+      tell_again = {};
+      if (!rest(*next - (writer_.clock.now() - began))) return true;
+      continue;
+    }
+    if (!rest({})) return false;
+    if (began >= tell_again) {
+      tell_again = began + kTellFailureEach;
+      log_archive_failure(member_.basics(), next.error());
+    }
+    ++failures_;
+    pause = std::clamp(2 * pause, kLookForWork, kLongestArchivePause);
+    if (!rest(pause)) return false;
+  }
+}
+
+void Archiver::run_shipper() {
+  if (!repeat([this] { return ship(); }) || !ship())
+    writer_.logger.warn("the last writes may not be in the archive; the next start sends them");
+}
+
+void Archiver::run_keeper() {
+  const auto step = [this]() -> base::Result<base::Duration> {
+    // The log of a member that has diverged is good, but its database and its revisions are not.
+    if (!member_.state().diverged) ETCDPP_TRY(keeper_.step());
+    return keeper_.has_beginning() ? kLookForWork : kLookForWork / 10;
+  };
+  if (repeat(step)) static_cast<void>(step());
+}
+
+base::Result<base::Duration> Archiver::ship() {
+  const MemberState& state = member_.state();
+  // Only a member that has reached its cluster can learn its life.
+  if (state.diverged || state.refilling || !(state.published || lives_.known()) || !present()) return kLookForWork / 10;
+  note_moment();
+  ETCDPP_ASSIGN(const bool sent, shipper_.step());
+  if (waiting_segments_ != 0) unarchived_segments();
+  return sent ? interval_ : std::min(interval_, kLookForWork);
+}
+
+std::optional<archive::Applied> Archiver::present() const {
+  const std::uint64_t term = member_.state().applied_term;
+  const mvcc::ViewRef view = member_.storage().views().current();
+  if (term == 0 || term != member_.state().applied_term) return std::nullopt;
+  return archive::Applied{{writer_.clock.wall_milliseconds(), view->applied_index, view->revision}, term};
+}
+
+void Archiver::note_moment() {
+  if (const mvcc::ViewRef view = member_.storage().views().current(); store_.exchange(view->store) != view->store) {
+    store_began_at_ = view->applied_index;
+    exports_.begin_early();
+  }
+  exports_.drop_early(shipper_.numbers().newest.value_or(wal::Moment{}).index);
+  if (const auto now = present()) shipper_.note(*now);
+}
+
+base::Result<archive::Applied> Archiver::caught_up(std::uint64_t wanted) {
+  for (bool confirmed = false;;) {
+    if (const auto now = present(); now && (confirmed || now->index >= wanted)) return *now;
+    const auto answer = std::make_shared<std::atomic<std::optional<bool>>>();
+    member_.cluster().read_indexer().request([answer](const base::Result<>& read) { *answer = read.has_value(); },
+                                             member_.tasks(), writer_.clock.now() + member_.config().request_timeout());
+    member_.wake_core();
+    do {
+      if (!rest(kArchiveGlance)) return base::Error(Errc::kStopped);
+    } while (!answer->load());
+    confirmed = *answer->load();
+  }
 }
 
 base::Result<> Archiver::pace() {
-  const bool slow = log_.is_slow(storage_.present_sync());
-  if (!sleep(slow ? kPauseForLog : base::Duration{})) return base::Error(Errc::kStopped);
+  if (log_.is_slow(member_.storage().present_sync())) rest(kArchiveGlance);
+  if (writer_.clock.now() >= target_.deadline->load()) return base::Error(Errc::kStopped);
   return {};
 }
 
-std::shared_ptr<Archiver::PendingExport> Archiver::begin_export() const {
-  using Exported = base::Result<std::unique_ptr<exchange::Export>>;
-  auto answer = std::make_shared<PendingExport>();
-  storage_.commit([answer](base::Result<std::shared_ptr<const backend::Database>> database) {
-    // The read transaction must begin here, so that it sees exactly this commit.
-    Exported exported = database ? exchange::Export::begin(*std::move(database)) : Exported(database.error());
-    const std::lock_guard lock(answer->mutex);
-    answer->exported = std::move(exported);
-  });
-  return answer;
-}
-
-base::Result<std::unique_ptr<exchange::Export>> Archiver::export_database() {
-  const auto answer = taken_ ? std::exchange(taken_, nullptr) : begin_export();
-  while (sleep(kPauseForLog)) {
-    const std::lock_guard lock(answer->mutex);
-    if (answer->exported) return *std::move(answer->exported);
-  }
-  return base::Error(Errc::kStopped);
+void Archiver::collect(Families& families) const {
+  const archive::Shipper::Numbers numbers = shipper_.numbers();
+  const wal::Moment newest = numbers.newest.value_or(wal::Moment{});
+  const std::int64_t now = writer_.clock.wall_milliseconds();
+  const auto seconds = [](std::int64_t milliseconds) { return static_cast<double>(milliseconds) / 1000; };
+  families.gauge("etcdpp_archive_lag_seconds",
+                 "Age of the oldest write that cannot be restored from --wal-archive yet.",
+                 seconds(now - std::min(now, numbers.waiting_since.value_or(now))));
+  families.gauge("etcdpp_archive_newest_write_timestamp_seconds", "Time of the newest archived write, or 0.",
+                 seconds(newest.wall_milliseconds));
+  families.gauge("etcdpp_archive_index", "The newest entry that can be restored from --wal-archive, or 0.",
+                 static_cast<double>(newest.index));
+  families.gauge("etcdpp_archive_interval_seconds", "The effective value of --wal-archive-interval.",
+                 std::chrono::duration<double>(interval_).count());
+  families.counter("etcdpp_archive_segments_total", "Segments of the log copied into --wal-archive.",
+                   static_cast<double>(numbers.segments));
+  families.counter("etcdpp_archive_failures_total", "Attempts to write to --wal-archive that failed.",
+                   static_cast<double>(failures_));
+  families.counter("etcdpp_archive_gaps_total", "Times that the log was deleted before it could be archived.",
+                   static_cast<double>(numbers.gaps));
+  families.gauge("etcdpp_archive_waiting_segments", "Complete segments that are not archived yet.",
+                 static_cast<double>(waiting_segments_));
 }
 
 }  // namespace etcdpp::server

@@ -3,74 +3,91 @@
 #include <atomic>
 #include <condition_variable>
 #include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <vector>
 
-#include <etcdpp/base/env.h>
+#include <etcdpp/archive/keeper.h>
+#include <etcdpp/archive/shipper.h>
 #include <etcdpp/base/guarded.h>
-#include <etcdpp/exchange/export.h>
 #include <etcdpp/member/loops/log_pace.h>
-#include <etcdpp/member/ports/basics.h>
-#include <etcdpp/member/ports/cluster.h>
+#include <etcdpp/member/member.h>
 #include <etcdpp/member/ports/low_priority_threads.h>
-#include <etcdpp/member/ports/storage.h>
+#include <etcdpp/metrics/families.h>
+#include <etcdpp/peering/lives.h>
 
-#include "log_archive.h"
+#include "exports.h"
 
 namespace etcdpp::server {
 
-/// Runs the LogArchive of a member in a thread of its own, with a low priority. It pauses while the log is slow.
+/// Runs the archive::Shipper and the archive::Keeper of a member, each in a thread of its own with a low priority. An
+/// error is logged and counted, and the work is tried again after a pause.
 ///
-/// A database in the archive serves only the moments after it. So the export begins when the member opens or has replaced its database,
-/// before the archive has found out whether it needs one.
-///
-/// Threads: construct it before the member's threads run. start() and stop() by the owner, everything else in any. stop() waits for the present write of at most 1 MiB.
+/// Threads: construct it before the member's threads run. start() and stop() by the owner, everything else in any.
 class Archiver {
  public:
-  Archiver(const Basics& basics, const Cluster& cluster, const Storage& storage, base::Env& env);
+  /// What the flags and the environment name. Nothing is contacted for it.
+  struct Target {
+    static base::Result<Target> open(const config::Config& config, base::Env& env, const base::Clock& clock);
+
+    std::vector<packing::Recipient> recipients{};
+    std::unique_ptr<objects::Store> for_shipper{};
+    std::unique_ptr<objects::Store> for_keeper{};
+    /// From then on, the stores cancel their work.
+    std::shared_ptr<std::atomic<base::Instant>> deadline{};
+  };
+
+  Archiver(Member& member, Lives& lives, base::Env& env, Target target);
   ~Archiver() { stop(); }
   Archiver(const Archiver&) = delete;
   Archiver& operator=(const Archiver&) = delete;
 
   void start();
+  /// Gives the last writes a few seconds to reach the archive.
   void stop();
 
   /// Remembers what is applied now. A tick calls this once per second, so that no archive that hangs can hold it up.
   void note_moment();
-  /// See LogArchive.
-  std::size_t segments_to_keep(std::size_t most) const { return archive_.segments_to_keep(most); }
-  std::size_t unarchived_segments() const { return archive_.unarchived_segments(); }
+  std::size_t segments_to_keep(std::size_t most) const { return shipper_.segments_to_keep(most); }
+  /// The metrics show the last result, so that they do not wait for the disk.
+  std::size_t unarchived_segments() { return waiting_segments_ = shipper_.unarchived_segments(); }
+  void collect(Families& families) const;
 
  private:
-  /// An export, when it has begun. If the member stops, it may never do so.
-  struct PendingExport {
-    std::mutex mutex;
-    std::optional<base::Result<std::unique_ptr<exchange::Export>>> exported ETCDPP_GUARDED_BY(mutex);
-  };
-  std::shared_ptr<PendingExport> begin_export() const;
-  void step();
+  /// Calls `step`, which returns the time until its next call, until stop(). Returns whether the last call succeeded.
+  bool repeat(const std::function<base::Result<base::Duration>()>& step);
+  void run_shipper();
+  void run_keeper();
+  base::Result<base::Duration> ship();
   /// Returns false after stop().
-  bool sleep(base::Duration duration);
-  base::Result<> pace();
-  base::Result<std::unique_ptr<exchange::Export>> export_database();
+  bool rest(base::Duration time);
 
-  const Basics basics_;
-  const Storage storage_;
+  /// Empty at the start, and for an instant when the term changes.
+  std::optional<archive::Applied> present() const;
+  base::Result<archive::Applied> caught_up(std::uint64_t wanted);
+  base::Result<> pace();
+
+  Member& member_;
+  Lives& lives_;
+  const Target target_;
+  const archive::Writer writer_;
+  const base::Duration interval_;
+  ArchiveExports exports_;
+  archive::Keeper keeper_;
+  archive::Shipper shipper_;
   LogPace log_;
-  LogArchive archive_;
+  std::atomic<std::uint64_t> failures_{0};
+  std::atomic<std::size_t> waiting_segments_{0};
+  /// mvcc::View::store of the last moment, and the first entry that this store was seen with.
+  std::atomic<std::uint64_t> store_;
+  std::atomic<std::uint64_t> store_began_at_;
 
   std::mutex mutex_;
   std::condition_variable changed_;
   bool stopping_ ETCDPP_GUARDED_BY(mutex_) = false;
-  /// mvcc::View::store of the last moment.
-  std::uint64_t store_ ETCDPP_GUARDED_BY(mutex_) = 0;
-  bool replaced_ ETCDPP_GUARDED_BY(mutex_) = false;
-  /// The export for the next step, and when it is given up: the database grows while it lasts.
-  std::shared_ptr<PendingExport> early_ ETCDPP_GUARDED_BY(mutex_);
-  base::Instant early_until_ ETCDPP_GUARDED_BY(mutex_){};
-  /// The export for the present step.
-  std::shared_ptr<PendingExport> taken_;
   LowPriorityThreads threads_{"archive"};
 };
 

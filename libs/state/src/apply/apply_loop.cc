@@ -131,6 +131,7 @@ void ApplyLoop::replace_state(StatePointer next) {
   raising_no_space_ = false;
   facts_changed_ = true;
   if (state_->logins != nullptr) state_->logins->end_all();
+  ports_.member.applied_term = 0;
   state_->store.publish(applied_index_);
   ports_.on_replaced(state_->store.revision());
   state_->metrics.installing_snapshot = false;
@@ -142,7 +143,10 @@ void ApplyLoop::replace_state(StatePointer next) {
 void ApplyLoop::publish() {
   publish_due_ = false;
   published_index_ = applied_index_;
+  const bool new_term = ports_.member.applied_term != applied_term_;
+  if (new_term) ports_.member.applied_term = 0;
   state_->store.publish(applied_index_);
+  if (new_term) ports_.member.applied_term = applied_term_;
   publish_users();
   if (state_->store.compaction().published()) ports_.wake_commit();
   if (std::exchange(facts_changed_, false)) publish_facts();

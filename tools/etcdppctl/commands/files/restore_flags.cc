@@ -24,6 +24,13 @@ std::vector<FlagSpec> restore_flags() {
   };
 }
 
+Outcome<> check_report_format(const Session& session) {
+  if (!session.printer) return fail(kBadFeature, "unsupported output format");
+  if (const std::string_view output = session.printer->name(); output != "simple" && output != "table" && output != "json")
+    return fail(kBadFeature, std::string(output) + " not supported as output format");
+  return {};
+}
+
 Outcome<recovery::RestoreOptions> read_restore_flags(const Session& session, const base::Clock& clock) {
   const Flags& flags = session.flags;
   const std::string& format = flags.text("format");

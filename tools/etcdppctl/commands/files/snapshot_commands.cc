@@ -20,6 +20,7 @@
 #include "session/missing_writes.h"
 #include "session/session.h"
 #include "stores/packed_save.h"
+#include "stores/past_sources.h"
 #include "stores/unpacked_snapshot.h"
 #include "system/interruption.h"
 #include "system/offline_failure.h"
@@ -40,8 +41,6 @@ Outcome<std::string> one_file(Session& session) {
   if (session.arguments().size() == 1) return session.arguments().front();
   return fail(kBadArgs, std::string("snapshot ") + session.found.command().name + " requires exactly one argument, the name of the file");
 }
-
-constexpr FlagSpec kIdentityFlag{"identity", 0, FlagKind::kList, "", "file with the secret key (of age) for an encrypted snapshot"};
 
 base::Result<UnpackedSnapshot> unpack_into(const ScratchDirectory& scratch, const Session& session, const std::string& address, base::ProgressBar& bar) {
   ETCDPP_ASSIGN(UnpackedSnapshot snapshot, unpack_snapshot(address, session.flags.list("identity"), scratch.path(), bar));

@@ -1,7 +1,4 @@
-#include <unistd.h>
-
 #include <algorithm>
-#include <cstdlib>
 #include <optional>
 #include <ostream>
 #include <utility>
@@ -14,7 +11,9 @@
 #include "session/session.h"
 #include "system/offline_failure.h"
 #include "system/scratch_directory.h"
+#include "system/temporary_folder.h"
 #include "undelete/report.h"
+#include "undelete/rounds.h"
 #include "undelete/sources.h"
 #include "undelete/target.h"
 
@@ -70,31 +69,54 @@ int worth_of(const Attempt& attempt) {
   return std::ranges::find(attempt->steps, Fate::kLost, &Step::fate) == attempt->steps.end() ? 2 : 1;
 }
 
-Outcome<Plan> best_plan(const std::vector<Source>& sources, const Wish& wish, Target& target) {
-  std::optional<Attempt> best;
-  for (const Source& source : sources) {
-    auto attempt = plan_from(source, wish, target);
-    // An older source must not take the place of one that has failed, because its values may be stale.
-    if (!attempt) return client::is_status(attempt.error()) ? failed(attempt.error()) : failed_offline(attempt.error());
-    if (!best || worth_of(*attempt) > worth_of(*best)) best = *std::move(attempt);
-    if (worth_of(*best) == 2) break;
-  }
-  if (!*best) return fail(kError, best->error());
-  return **std::move(best);
-}
+/// Tries sources until one leaves nothing to be desired.
+struct PlanSearch {
+  const Wish& wish;
+  Target& target;
+  std::optional<Attempt> best{};
 
-Outcome<Plan> plan_from_files(const std::vector<std::string>& paths, const Wish& wish, Target& target,
-                              const base::Clock& clock, base::ProgressBar& progress) {
-  const char* const temporary = std::getenv("TMPDIR");
-  const std::string folder = temporary && *temporary ? temporary : "/tmp";
-  const auto scratch = ScratchDirectory::create(
-      {.result = folder + "/etcdppctl-" + std::to_string(::getpid()), .name = "undeleting", .inputs = paths});
+  bool is_done() const { return best && worth_of(*best) == 2; }
+
+  base::Result<> try_each(const std::vector<Source>& sources) {
+    for (auto source = sources.begin(); source != sources.end() && !is_done(); ++source) {
+      // An older source must not take the place of one that has failed, because its values may be stale.
+      ETCDPP_ASSIGN(Attempt attempt, plan_from(*source, wish, target));
+      if (!best || worth_of(attempt) > worth_of(*best)) best = std::move(attempt);
+    }
+    return {};
+  }
+
+  Outcome<Plan> result(const base::Result<>& tried) {
+    if (!tried) return client::is_status(tried.error()) ? failed(tried.error()) : failed_offline(tried.error());
+    if (!*best) return fail(kError, best->error());
+    return **std::move(best);
+  }
+};
+
+Outcome<Plan> plan_from_files(const Flags& flags, PlanSearch& search, const base::Clock& clock,
+                              base::ProgressBar& progress) {
+  const auto scratch =
+      ScratchDirectory::create({.result = own_temporary_path(), .name = "undeleting", .inputs = flags.list("from")});
   if (!scratch)
-    return fail(kError, readable_message("no working copy can be made in " + folder + " (" +
-                                         scratch.error().code.message() + "); name another directory in TMPDIR"));
-  const auto sources = file_sources(paths, wish, {base::posix_env(), clock, (*scratch)->path(), progress});
-  if (!sources) return failed_offline(sources.error());
-  return best_plan(*sources, wish, target);
+    return fail(kError,
+                readable_message("no working copy can be made in " + base::parent_directory(own_temporary_path()) +
+                                 " (" + scratch.error().code.message() + "); name another directory in TMPDIR"));
+  auto places = PastSources::open(flags.list("from"), flags.list("identity"), progress);
+  if (!places) return failed_offline(places.error());
+  if (auto chosen = places->choose_life(flags.text("life")); !chosen) return std::unexpected(chosen.error());
+  const auto tried = [&]() -> base::Result<> {
+    ETCDPP_TRY(places->unpack_snapshots(flags.list("identity"), (*scratch)->path(), progress));
+    for (const Round& round : rounds_for(*places, search.wish)) {
+      ETCDPP_ASSIGN(const auto work,
+                    base::TemporaryDirectory::create(base::posix_env(), (*scratch)->path() + "/round", ""));
+      ETCDPP_ASSIGN(const auto sources,
+                    sources_of(round, *places, search.wish, {base::posix_env(), clock, work.path(), progress}));
+      ETCDPP_TRY(search.try_each(sources));
+      if (search.is_done()) break;
+    }
+    return {};
+  }();
+  return search.result(tried ? tried : base::Error(tried.error().code, places->about_objects(tried.error().context)));
 }
 
 void report(Session& session, inspect::database::Format format, const Plan& plan) {
@@ -124,9 +146,10 @@ Outcome<> run_undelete(Session& session) {
   const base::SystemClock clock;
   base::ProgressBar progress(clock, base::ProgressBar::standard_error());
   Target target(**client, session.short_call(), progress);
-  const std::vector<std::string>& paths = session.flags.list("from");
-  auto plan = paths.empty() ? best_plan({cluster_source(**client, session.short_call(), progress)}, *wish, target)
-                            : plan_from_files(paths, *wish, target, clock, progress);
+  PlanSearch search{*wish, target};
+  auto plan = session.flags.list("from").empty()
+                  ? search.result(search.try_each({cluster_source(**client, session.short_call(), progress)}))
+                  : plan_from_files(session.flags, search, clock, progress);
   if (!plan) return std::unexpected(plan.error());
   const base::Result<> written = session.flags.boolean("dry-run") ? base::Result<>() : target.write(plan->steps, *wish);
   progress.clear();
@@ -165,6 +188,8 @@ Command undelete_command() {
                 {"namespace", 'n', kText, "", "bring back this namespace of Kubernetes"},
                 {"storage-prefix", 0, kText, "/registry", "--etcd-prefix of the API server of Kubernetes"},
                 {"from", 0, kList, "", "read these snapshots, archives, data directories or databases"},
+                kIdentityFlag,
+                kLifeFlag,
                 {"rev", 0, kInt, "0", "bring back the keys that existed at this revision, as they were then"},
                 {"all", 0, kBool, "false", "bring back the keys of earlier deletions too"},
                 {"overwrite", 0, kBool, "false", "also replace living keys, and objects that are being deleted"},

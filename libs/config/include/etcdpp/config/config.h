@@ -77,7 +77,7 @@ struct Config {
   std::vector<Url> listen_client_http_urls;
   std::uint64_t max_snapshots = 5;
   std::uint64_t max_wals = 5;
-  /// A flag of etcdpp, not of etcd: the directory into which the member copies its log. Empty: no archive.
+  /// A flag of etcdpp, not of etcd: the directory or s3://BUCKET/PREFIX into which the member copies its log. Empty: no archive.
   std::string wal_archive;
   bool memory_mlock = false;
   std::int64_t quota_backend_bytes = 0;  ///< 0: 2 GiB; < 0: off
@@ -182,6 +182,12 @@ struct Config {
   std::string self_repair = "refill";                            ///< "off", "refill" or "replace"
   base::Duration self_repair_interval = std::chrono::hours(24);  ///< a second refill within this time stops the member
   base::Duration scrub_interval = std::chrono::hours(24);        ///< 0: no scrub
+
+  // More about wal_archive.
+  base::Duration wal_archive_interval{};            ///< 0: 1 s for a directory, and 5 s for a bucket
+  std::string wal_archive_retention;                ///< for parse_days(); empty or zero: everything stays
+  std::vector<std::string> wal_archive_recipients;  ///< public keys of age; none: no encryption
+  std::string wal_archive_recipients_file;          ///< more of them, one in each line
 
   std::string effective_data_dir() const { return data_dir.empty() ? name + ".etcd" : data_dir; }
   std::string member_dir() const { return effective_data_dir() + "/member"; }

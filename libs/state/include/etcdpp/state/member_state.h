@@ -23,6 +23,9 @@ struct MemberState {
   std::atomic<std::uint64_t> committed{0};
   /// This entry is visible: a read that begins now includes it.
   std::atomic<std::uint64_t> applied{0};
+  /// The term of the last entry in the present View. It is 0 at the start, and while a View of another term is being
+  /// published. So it belongs to a View if it is the same before and after that View was taken.
+  std::atomic<std::uint64_t> applied_term{0};
   std::atomic<std::uint64_t> leader_changes{0};
   std::atomic<std::uint64_t> proposals_failed{0};
   std::atomic<std::uint64_t> late_heartbeats{0};

@@ -94,10 +94,6 @@ struct MemberMetrics {
 
   Counter health_successes, health_failures;
   HealthCheckCounts health_checks;
-
-  // Written by the archive.
-  Counter archived_segments, archive_failures, archive_gaps;
-  std::atomic<std::uint64_t> archive_waiting{0};
 };
 
 }  // namespace etcdpp::server

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <optional>
+
+#include <etcdpp/archive/life.h>
+#include <etcdpp/base/guarded.h>
+#include <etcdpp/member/ports/basics.h>
+#include <etcdpp/member/ports/cluster.h>
+#include <etcdpp/member/ports/reader_pool.h>
+#include <etcdpp/net/http1.h>
+#include <etcdpp/net/tls.h>
+
+namespace etcdpp::server {
+
+/// Lets the members of a cluster agree on its archive::Life. That cannot go through raft, because members of etcd and
+/// their snapshots would not carry it.
+///
+/// A member takes the latest life that it or any other knows. If there is none, it asks the leader to begin one, or,
+/// under a leader of etcd, the lowest member that answers. Should two lives begin at once, each is a whole backup, and
+/// the members meet in the later one at their next start.
+///
+/// Threads: any. agree() waits for the other members.
+class Lives {
+ public:
+  Lives(const Basics& basics, const Cluster& cluster, base::Env& env, std::shared_ptr<net::Tls> tls);
+
+  /// Members without an archive answer too. `readers` writes the file.
+  void add_endpoint(net::HttpServer& peer_port, ReaderPool& readers);
+
+  /// The life that this member knows.
+  std::optional<archive::Life> known() const;
+  /// The life of the cluster, which is a later one than `ended`.
+  archive::Life agree(const std::optional<archive::Life>& ended);
+
+ private:
+  std::optional<archive::Life> of_this_cluster(const std::optional<archive::Life>& life) const;
+  /// Takes this life, unless the known one is later than `unless_after`. Returns the one that is known then.
+  archive::Life adopt(const archive::Life& life, const std::optional<archive::Life>& unless_after);
+  archive::Life begin_after(const std::optional<archive::Life>& ended);
+
+  const Basics basics_;
+  const Cluster cluster_;
+  base::Env& env_;
+  const std::shared_ptr<net::Tls> tls_;
+
+  mutable std::mutex mutex_;
+  std::optional<archive::Life> life_ ETCDPP_GUARDED_BY(mutex_);
+  /// Held while the life changes, so that no question waits for the disk.
+  std::mutex changing_;
+};
+
+}  // namespace etcdpp::server

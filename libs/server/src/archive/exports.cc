@@ -1,0 +1,71 @@
+#include "exports.h"
+
+#include <utility>
+
+#include <etcdpp/state/errc.h>
+
+namespace etcdpp::server {
+namespace {
+
+constexpr base::Duration kEarlyExportLife = std::chrono::minutes(1);
+
+}  // namespace
+
+void ArchiveExports::Pending::begin(const base::Result<std::shared_ptr<const backend::Database>>& database,
+                                    const base::Clock& clock) {
+  auto begun = [&]() -> base::Result<archive::Keeper::Exported> {
+    if (!database) return database.error();
+    ETCDPP_ASSIGN(auto source, exchange::Export::begin(*database));
+    return archive::Keeper::Exported{std::move(source), clock.wall_milliseconds()};
+  }();
+  const std::lock_guard lock(mutex);
+  result = std::move(begun);
+}
+
+std::optional<std::uint64_t> ArchiveExports::Pending::index() {
+  const std::lock_guard lock(mutex);
+  return result && *result ? std::optional((*result)->database->consistent_index()) : std::nullopt;
+}
+
+ArchiveExports::ArchiveExports(const Storage& storage, const base::Clock& clock)
+    : storage_(storage), clock_(clock), early_(std::make_shared<Pending>()) {
+  early_->asked_at = clock.now();
+  early_->begin(storage.database(), clock);
+}
+
+std::shared_ptr<ArchiveExports::Pending> ArchiveExports::ask() const {
+  auto pending = std::make_shared<Pending>();
+  pending->asked_at = clock_.now();
+  // The read transaction must begin within the call, so that it sees exactly this commit.
+  storage_.commit([pending, &clock = clock_](const auto& database) { pending->begin(database, clock); });
+  return pending;
+}
+
+void ArchiveExports::begin_early() {
+  auto pending = ask();
+  const std::lock_guard lock(mutex_);
+  early_ = std::move(pending);
+}
+
+void ArchiveExports::drop_early(std::uint64_t archived_index) {
+  const std::lock_guard lock(mutex_);
+  if (!early_) return;
+  const auto index = early_->index();
+  if ((index && *index <= archived_index) || clock_.now() > early_->asked_at + kEarlyExportLife) early_.reset();
+}
+
+base::Result<archive::Keeper::Exported> ArchiveExports::take(std::uint64_t least, const std::function<bool()>& rest) {
+  std::shared_ptr<Pending> pending;
+  {
+    const std::lock_guard lock(mutex_);
+    pending.swap(early_);
+  }
+  if (!pending || pending->index() < least) pending = ask();
+  do {
+    const std::lock_guard lock(pending->mutex);
+    if (pending->result) return *std::move(pending->result);
+  } while (rest());
+  return base::Error(Errc::kStopped);
+}
+
+}  // namespace etcdpp::server

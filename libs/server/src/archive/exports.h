@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+
+#include <etcdpp/archive/keeper.h>
+#include <etcdpp/base/clock.h>
+#include <etcdpp/base/guarded.h>
+#include <etcdpp/member/ports/storage.h>
+
+namespace etcdpp::server {
+
+/// Begins the exports of the database for an archive.
+///
+/// A database serves only the moments after it. So an *early* export begins when the member opens or has replaced its
+/// database, before the archive has found out whether it needs one. The database grows while that lasts.
+///
+/// Threads: construct it before the member's threads run; then any.
+class ArchiveExports {
+ public:
+  ArchiveExports(const Storage& storage, const base::Clock& clock);
+
+  /// Replaces the early export by one that begins with the next commit.
+  void begin_early();
+  /// Gives up the early export if the archive has reached it, or has hung for too long.
+  void drop_early(std::uint64_t archived_index);
+  /// An export that has applied at least `least`. While it waits, it calls `rest`, which returns false to give up.
+  base::Result<archive::Keeper::Exported> take(std::uint64_t least, const std::function<bool()>& rest);
+
+ private:
+  /// If the member stops, it may never get a result.
+  struct Pending {
+    base::Instant asked_at{};
+    std::mutex mutex;
+    std::optional<base::Result<archive::Keeper::Exported>> result ETCDPP_GUARDED_BY(mutex);
+
+    void begin(const base::Result<std::shared_ptr<const backend::Database>>& database, const base::Clock& clock);
+    /// Empty until the export has begun.
+    std::optional<std::uint64_t> index();
+  };
+  std::shared_ptr<Pending> ask() const;
+
+  const Storage storage_;
+  const base::Clock& clock_;
+  std::mutex mutex_;
+  std::shared_ptr<Pending> early_ ETCDPP_GUARDED_BY(mutex_);
+};
+
+}  // namespace etcdpp::server

@@ -1,0 +1,131 @@
+#include <algorithm>
+#include <ostream>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <etcdpp/base/human_bytes.h>
+#include <etcdpp/base/rfc3339.h>
+
+#include "archive_commands.h"
+#include "file_commands.h"
+#include "restore_flags.h"
+#include "session/session.h"
+#include "system/offline_failure.h"
+#include "text/counted.h"
+
+namespace etcdpp::ctl {
+namespace {
+
+std::uint64_t stored_bytes_of(const archive::Catalog& catalog) {
+  std::uint64_t bytes = 0;
+  for (const archive::Item& item : catalog.items) bytes += item.stored_bytes;
+  return bytes;
+}
+
+nlohmann::ordered_json life_json(const archive::Catalog& catalog) {
+  const archive::Outline outline = catalog.outline();
+  auto reachable = nlohmann::ordered_json::array(), gaps = reachable;
+  for (const auto& [first, last] : outline.stretches())
+    reachable.push_back({{"first", first.revision},
+                         {"last", last.revision},
+                         {"firstTime", base::rfc3339(first.wall_milliseconds)},
+                         {"lastTime", base::rfc3339(last.wall_milliseconds)},
+                         {"firstIndex", first.index},
+                         {"lastIndex", last.index}});
+  for (const archive::Gap& gap : outline.gaps())
+    gaps.push_back({{"firstIndex", gap.first_entry}, {"lastIndex", gap.last_entry}});
+  return {{"life", archive::id_of(catalog.life)},
+          {"cluster", base::hex(catalog.life.cluster_id)},
+          {"began", base::rfc3339(catalog.life.began_milliseconds)},
+          {"objects", catalog.items.size()},
+          {"bytes", stored_bytes_of(catalog)},
+          {"reachable", reachable},
+          {"gaps", gaps}};
+}
+
+std::string life_text(const archive::Catalog& catalog) {
+  std::string text =
+      fmt::format("Life {} of cluster {:x} began at {}, and has {} of {}.\n", archive::id_of(catalog.life),
+                  catalog.life.cluster_id, base::rfc3339(catalog.life.began_milliseconds),
+                  counted(catalog.items.size(), "object"), base::human_bytes(stored_bytes_of(catalog)));
+  const archive::Outline outline = catalog.outline();
+  const std::vector<archive::Stretch> stretches = outline.stretches();
+  const std::vector<archive::Gap> gaps = outline.gaps();
+  for (std::size_t i = 0; i < std::max(stretches.size(), gaps.size()); ++i) {
+    if (i < stretches.size()) text += "  reachable: " + archive::describe(stretches[i]) + "\n";
+    if (i < gaps.size()) text += "  gap: " + archive::describe(gaps[i]) + "\n";
+  }
+  return text;
+}
+
+Outcome<> run_archive_list(Session& session) {
+  const base::SystemClock clock;
+  base::ProgressBar progress(clock, base::ProgressBar::standard_error());
+  auto sources = open_named_archives(session, false, progress);
+  if (!sources) return std::unexpected(sources.error());
+  const std::string& wanted = session.flags.text("life");
+  if (auto chosen = wanted.empty() ? Outcome<>() : sources->choose_life(wanted); !chosen) return chosen;
+  auto lives = nlohmann::ordered_json::array();
+  std::string text;
+  for (const std::string& place : sources->older)
+    text += "Earlier releases have archived here too. This shows what can be reached with their files:\n  " +
+            base::ShellCommand(session.program)
+                .word("restore")
+                .path(place)
+                .flag("--life", kLifeOfFormat1)
+                .word("--dry-run")
+                .text() +
+            "\n";
+  for (const archive::Catalog& catalog : sources->reader.lives()) {
+    if (!wanted.empty() && &catalog != sources->life) continue;
+    lives.push_back(life_json(catalog));
+    text += life_text(catalog);
+  }
+  if (std::string_view(session.printer->name()) == "json")
+    text = nlohmann::ordered_json{{"lives", lives}, {"hasFormat1", !sources->older.empty()}}.dump() + "\n";
+  session.io.out << text;
+  return {};
+}
+
+}  // namespace
+
+Outcome<PastSources> open_named_archives(const Session& session, bool may_be_empty, base::ProgressBar& progress) {
+  if (session.arguments().empty()) return fail(kBadArgs, "name an archive: the value of --wal-archive");
+  if (auto known = check_report_format(session); !known) return std::unexpected(known.error());
+  auto sources = PastSources::open(session.arguments(), session.flags.list("identity"), progress);
+  if (!sources) return failed_offline(sources.error());
+  if (may_be_empty) sources->files.clear();
+  if (!sources->files.empty())
+    return fail(kError, readable_message(sources->files.front()) +
+                            " has no archive; name the value of --wal-archive, and look at the log of its member");
+  return *std::move(sources);
+}
+
+Command archive_commands() {
+  return {.name = "archive",
+          .group = "Cluster maintenance commands",
+          .summary = "Lists and verifies what members have archived with --wal-archive",
+          .flags = {},
+          .run = {},
+          .children = {{.name = "list",
+                        .group = nullptr,
+                        .summary = "Shows the lives in an archive, the moments that can be reached, and the gaps",
+                        .arguments = "<archive>...",
+                        .details =
+                            "Shows the lives in an archive, the moments that can be reached, and the gaps. It reads\n"
+                            "only the names of the objects, and needs neither a key nor a cluster.",
+                        .examples = "$ etcdppctl archive list s3://backups/etcd\n"
+                                    "$ etcdppctl archive list /var/backups/etcd-archive -w json",
+                        .flags = {kIdentityFlag, kLifeFlag},
+                        .run = run_archive_list,
+                        .children = {},
+                        .group_flags = {},
+                        .uses_cluster = false,
+                        .only_here = true},
+                       archive_verify_command()},
+          .group_flags = {},
+          .only_here = true};
+}
+
+}  // namespace etcdpp::ctl

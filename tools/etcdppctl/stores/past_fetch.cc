@@ -1,0 +1,115 @@
+#include "past_fetch.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include <fmt/format.h>
+
+#include <etcdpp/base/rfc3339.h>
+#include <etcdpp/recovery/errc.h>
+
+namespace etcdpp::ctl {
+namespace {
+
+/// With a wrong key, every object has a fault.
+constexpr int kMostFaultsShown = 3;
+
+/// A wanted state, by its entry if that is known, and otherwise by its revision.
+struct Goal {
+  std::string name;
+  std::optional<std::uint64_t> index{};
+  std::int64_t revision = 0;
+
+  bool is_before(const wal::Moment& moment) const { return index ? *index < moment.index : revision < moment.revision; }
+  bool is_after(const wal::Moment& moment) const { return index ? *index > moment.index : revision > moment.revision; }
+};
+
+Goal goal_of(const PastWish& wish, const recovery::Times& times, const archive::Outline& outline) {
+  const recovery::WantedState& state = wish.state;
+  if (state.index) return {fmt::format("entry {}", *state.index), state.index};
+  if (state.revision) return {fmt::format("revision {}", *state.revision), std::nullopt, *state.revision};
+  if (state.time && times.before) return {"the state of " + base::rfc3339(*state.time), times.before->index};
+  if (state.time) return {"the state of " + base::rfc3339(*state.time)};
+  const std::vector<archive::Stretch> stretches = outline.stretches();
+  const wal::Moment newest = wish.latest || stretches.empty() ? *times.last : stretches.back().last;
+  return {fmt::format("the newest state, revision {},", newest.revision), newest.index};
+}
+
+std::optional<base::Error> shortfall_for(const Goal& goal, const PastSources& sources) {
+  const archive::Outline outline = sources.life->outline();
+  std::string reachable;
+  std::optional<wal::Moment> nearest;
+  for (const archive::Stretch& stretch : outline.stretches()) {
+    if (!goal.is_before(stretch.first) && !goal.is_after(stretch.last)) return std::nullopt;
+    reachable += (reachable.empty() ? "" : " and ") + archive::describe(stretch);
+    if (goal.is_after(stretch.last)) nearest = stretch.last;
+  }
+  std::string text = fmt::format("{} cannot be reached; {} has {}.", goal.name, sources.reader.address(*sources.life),
+                                 reachable.empty() ? "nothing that can be restored" : reachable);
+  for (const std::string& fault : sources.reader.faults() | std::views::take(kMostFaultsShown)) text += " " + fault;
+  const std::vector<archive::Gap> gaps = outline.gaps();
+  if (const auto gap = std::ranges::find(gaps, nearest, &archive::Gap::before); gap != gaps.end()) {
+    text += " There is a gap: " + archive::describe(*gap) + ".";
+  } else if (nearest) {
+    text += fmt::format(" The log from entry {} on is missing.", nearest->index + 1);
+  } else if (!reachable.empty()) {
+    text += " An older database or snapshot is missing, or an archive that reaches further back.";
+  }
+  if (nearest)
+    text += fmt::format(" Name the data directory of a member too, or use --to-revision {}", nearest->revision);
+  return base::Error(recovery::Errc::kUnreachable, text);
+}
+
+/// If the entries after a moment are lost, nothing tells for how long its state has lasted.
+bool ends_in_gap(const recovery::Times& times, std::int64_t time, const archive::Catalog& life) {
+  const auto& moment = times.before;
+  return moment && moment->wall_milliseconds < time && moment->index < times.last->index &&
+         !life.piece_after(moment->index);
+}
+
+}  // namespace
+
+base::Result<FetchedPast> fetch_past(PastSources& sources, const PastWish& wish, const std::string& scratch) {
+  archive::Catalog& life = *sources.life;
+  const archive::Outline outline = life.outline();
+  const std::vector<wal::Moment> beginnings = outline.beginnings();
+  FetchedPast fetched;
+  recovery::Times& times = fetched.times;
+  times.first = beginnings.empty() ? life.items.front().end : beginnings.front();
+  times.last = outline.newest();
+  if (wish.state.time) {
+    ETCDPP_ASSIGN(const auto around, sources.reader.around(life, *wish.state.time, scratch));
+    times.before = around.before;
+    times.after = around.after;
+    if (!times.before && sources.older.empty() && sources.reader.faults().empty())
+      return before_all_times(times, *wish.state.time);
+  }
+  const Goal goal = goal_of(wish, times, outline);
+  if (wish.state.time && ends_in_gap(times, *wish.state.time, life))
+    if (const auto why = shortfall_for({goal.name, *goal.index + 1}, sources)) return *why;
+
+  const bool is_alone = sources.files.empty() && sources.older.empty();
+  if (const auto why = shortfall_for(goal, sources); why && is_alone) return *why;
+  archive::Span span = goal.index ? archive::Span{*goal.index, *goal.index} : life.span_of(goal.revision);
+  // The first pieces of a life have the end of the chapters before it.
+  const archive::Span bridge{0, life.items.front().end.index};
+  span.to = std::max(span.to, span.from == 0 ? bridge.to : 0);
+  ETCDPP_ASSIGN(fetched.directories, sources.reader.fetch(life, span, scratch));
+  if (wish.dry_run && !sources.older.empty()) {
+    ETCDPP_ASSIGN(const auto more, sources.reader.fetch(life, bridge, scratch));
+    fetched.directories.insert(fetched.directories.end(), more.begin(), more.end());
+  }
+  fetched.shortfall = shortfall_for(goal, sources);
+  if (fetched.shortfall && is_alone) return *fetched.shortfall;
+  return fetched;
+}
+
+base::Error before_all_times(const recovery::Times& times, std::int64_t time) {
+  return {recovery::Errc::kUnreachable,
+          fmt::format(
+              "the archives know the times from {} to {}, and {} is before them; --to-revision may reach further back",
+              base::rfc3339(times.first->wall_milliseconds), base::rfc3339(times.last->wall_milliseconds),
+              base::rfc3339(time))};
+}
+
+}  // namespace etcdpp::ctl

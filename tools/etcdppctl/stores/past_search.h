@@ -1,0 +1,34 @@
+#pragma once
+
+#include <string>
+
+#include <etcdpp/base/clock.h>
+#include <etcdpp/base/progress_bar.h>
+#include <etcdpp/recovery/history.h>
+
+#include "past_sources.h"
+#include "reports/past_report.h"
+
+namespace etcdpp::ctl {
+
+/// The state that `restore` or `archive verify` asks for.
+struct PastWish {
+  recovery::WantedState state{};
+  /// The newest one.
+  bool latest = false;
+  /// Also finds out what else could be restored.
+  bool dry_run = false;
+
+  bool names_a_state() const { return latest || state.revision || state.time || state.index; }
+};
+
+/// Fetches what the state needs into `scratch`, and makes the state. It is written into the new file `snapshot`, unless
+/// that is empty. The life must be chosen.
+///
+/// The state is exactly the wanted one. If an object that it needs is missing or damaged, and nothing else has its
+/// entries, the error is recovery::Errc::kUnreachable, and names the gap.
+base::Result<PastReport> find_past_state(PastSources& sources, const PastWish& wish, const std::string& snapshot,
+                                         const std::string& scratch, const base::Clock& clock,
+                                         base::ProgressBar& progress);
+
+}  // namespace etcdpp::ctl

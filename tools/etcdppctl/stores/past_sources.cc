@@ -1,0 +1,148 @@
+#include "past_sources.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include <etcdpp/base/rfc3339.h>
+#include <etcdpp/objects/errc.h>
+#include <etcdpp/wal/wal.h>
+
+#include "system/offline_failure.h"
+
+namespace etcdpp::ctl {
+namespace {
+
+std::vector<std::string> chapters_in(const std::string& place) {
+  auto names = base::posix_env().list(place).value_or(std::vector<std::string>());
+  std::erase_if(names, [](const std::string& name) { return !wal::parse_chapter_name(name); });
+  return names;
+}
+
+/// Returns whether the place is an archive, or the folder of one life.
+base::Result<bool> add_archive(archive::Reader& reader, std::string place) {
+  if (!objects::is_in_bucket(place) && !base::posix_env().list(place)) return false;
+  if (place.size() > 1 && place.ends_with('/')) place.pop_back();
+  const std::size_t name_at = place.rfind('/') + 1;
+  const auto life = archive::parse_life(place.substr(name_at));
+  ETCDPP_ASSIGN(auto store, objects::open_store(life ? place.substr(0, name_at) : place));
+  return reader.add(std::move(store), life);
+}
+
+}  // namespace
+
+base::Result<PastSources> PastSources::open(const std::vector<std::string>& places,
+                                            const std::vector<std::string>& identity_files,
+                                            base::ProgressBar& progress) {
+  ETCDPP_ASSIGN(auto identities, packing::read_identities(identity_files));
+  PastSources sources(archive::Reader(base::posix_env(), std::move(identities), progress));
+  for (const std::string& place : places) {
+    ETCDPP_ASSIGN(const bool has_lives, add_archive(sources.reader, place));
+    if (!chapters_in(place).empty()) {
+      sources.older.push_back(place);
+    } else if (!has_lives) {
+      sources.files.push_back(place);
+    }
+  }
+  progress.clear();
+  return sources;
+}
+
+base::Result<> PastSources::unpack_snapshots(const std::vector<std::string>& identity_files, const std::string& scratch,
+                                             base::ProgressBar& progress) {
+  for (std::string& file : files) {
+    if (!needs_unpacking(file)) continue;
+    const std::string directory = scratch + "/snapshot-" + std::to_string(unpacked_.size());
+    ETCDPP_TRY(base::posix_env().make_directories(directory));
+    auto snapshot = unpack_snapshot(file, identity_files, directory, progress);
+    if (!snapshot && snapshot.error().code == objects::Errc::kNotFound)
+      snapshot.error().context.insert(0, file + " has no archive, and is no snapshot: ");
+    if (!snapshot) return snapshot.error();
+    file = unpacked_.emplace_back(*std::move(snapshot)).path;
+  }
+  return {};
+}
+
+std::vector<archive::Catalog*> PastSources::candidates() {
+  base::Env& env = base::posix_env();
+  std::vector<archive::Catalog*> all, of_cluster;
+  for (archive::Catalog& catalog : reader.lives()) {
+    all.push_back(&catalog);
+    for (const std::string& path : files) {
+      const auto owner =
+          wal::read_metadata(env, env.exists(wal::wal_directory(path)) ? wal::wal_directory(path) : path);
+      if (!owner || owner->cluster_id != catalog.life.cluster_id) continue;
+      of_cluster.push_back(&catalog);
+      break;
+    }
+  }
+  return of_cluster.empty() ? all : of_cluster;
+}
+
+bool PastSources::is_continued_by(const archive::Catalog& catalog) const {
+  std::optional<wal::Moment> last;
+  const auto keep_last = [&last](const wal::Moment& moment) {
+    if (!last || moment.wall_milliseconds > last->wall_milliseconds) last = moment;
+  };
+  for (const std::string& place : older)
+    for (const std::string& name : chapters_in(place))
+      if (wal::parse_chapter_name(name)->cluster_id == catalog.life.cluster_id)
+        static_cast<void>(
+            wal::visit_moments(base::posix_env(), place + "/" + name + "/" + wal::kMomentsFile, keep_last));
+  if (!last) return false;
+  // In one history, the cluster is not behind that moment at a later time.
+  const auto later = std::ranges::find_if(catalog.items, [&](const archive::Item& item) {
+    return item.is_piece() && item.end.wall_milliseconds > last->wall_milliseconds;
+  });
+  return later == catalog.items.end() || (later->end.index >= last->index && archive::fit_together(*last, later->end));
+}
+
+Outcome<> PastSources::choose_life(const std::string& wanted) {
+  std::vector<archive::Catalog>& lives = reader.lives();
+  if (wanted == kLifeOfFormat1 ? !older.empty() : wanted.empty() && lives.empty()) return {};
+  std::string id = wanted;
+  for (const std::string& path : files)
+    if (const auto own = archive::read_life(base::posix_env(), path); own && id.empty()) id = archive::id_of(*own);
+  if (!id.empty()) {
+    const auto found = std::ranges::find_if(lives, [&](const archive::Catalog& one) {
+      return id == archive::id_of(one.life) || id == archive::folder_of(one.life);
+    });
+    if (found == lives.end())
+      return fail(kError, fmt::format("no archive here has the life {}{}. Add one of these:{}", readable_message(id),
+                                      wanted.empty() ? " of the data directory" : "", list_of_lives()));
+    life = &*found;
+    if (!is_continued_by(*life)) older.clear();
+    return {};
+  }
+  if (const auto possible = candidates();
+      possible.size() == 1 && (older.empty() || is_continued_by(*possible.front()))) {
+    life = possible.front();
+    return {};
+  }
+  return fail(
+      kError,
+      "the archive has several lives, because a cluster has begun again or several share it. Add one of these:" +
+          list_of_lives());
+}
+
+std::string PastSources::list_of_lives() {
+  std::string text;
+  if (!older.empty()) text += fmt::format("\n  --life {:16}   what earlier releases have archived", kLifeOfFormat1);
+  for (const archive::Catalog& catalog : reader.lives()) {
+    const wal::Moment& newest = catalog.items.back().end;
+    text += fmt::format("\n  --life {}   cluster {:x}, from {} to {}, up to revision {}", archive::id_of(catalog.life),
+                        catalog.life.cluster_id, base::rfc3339(catalog.life.began_milliseconds),
+                        base::rfc3339(newest.wall_milliseconds), newest.revision);
+  }
+  return text.empty() ? " (there is none)" : text;
+}
+
+std::string PastSources::about_objects(std::string text) const {
+  for (const UnpackedSnapshot& snapshot : unpacked_)
+    text = with_address(std::move(text), snapshot.path, snapshot.address);
+  for (const auto& [path, address] : reader.origins()) text = with_address(std::move(text), path, address);
+  return text;
+}
+
+}  // namespace etcdpp::ctl

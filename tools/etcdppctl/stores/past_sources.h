@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <etcdpp/archive/reader.h>
+#include <etcdpp/base/progress_bar.h>
+
+#include "cli/flags.h"
+#include "system/failure.h"
+#include "unpacked_snapshot.h"
+
+namespace etcdpp::ctl {
+
+inline constexpr FlagSpec kIdentityFlag{"identity", 0, FlagKind::kList, "",
+                                        "file with the secret key (of age) for what is encrypted"};
+inline constexpr FlagSpec kLifeFlag{"life", 0, FlagKind::kText, "",
+                                    "id of the life to use, if an archive has several; `archive list` shows them"};
+/// The value of --life for the chapters of format 1, which have no id.
+inline constexpr const char* kLifeOfFormat1 = "format-1";
+
+/// The places that a user has named for the past of a cluster: archives, in directories or buckets, and other files.
+class PastSources {
+ public:
+  /// Lists the archives among the places. It fetches nothing.
+  static base::Result<PastSources> open(const std::vector<std::string>& places,
+                                        const std::vector<std::string>& identity_files, base::ProgressBar& progress);
+
+  /// Decides on one life: that of --life, that of a data directory among the places, or the only one. Otherwise it
+  /// fails with a list.
+  Outcome<> choose_life(const std::string& wanted);
+  /// Replaces the packed snapshots among `files` by plain copies in `scratch`.
+  base::Result<> unpack_snapshots(const std::vector<std::string>& identity_files, const std::string& scratch,
+                                  base::ProgressBar& progress);
+
+  /// Makes a text about working copies name the objects from which they come.
+  std::string about_objects(std::string text) const;
+
+  archive::Reader reader;
+  /// The chosen life, or null.
+  archive::Catalog* life = nullptr;
+  /// The places that are no archives.
+  std::vector<std::string> files;
+  /// Archives with chapters of format 1. After choose_life(), only those that lead to the life remain.
+  std::vector<std::string> older;
+
+ private:
+  explicit PastSources(archive::Reader archives) : reader(std::move(archives)) {}
+  /// The lives to which the data directories and logs among `files` may belong.
+  std::vector<archive::Catalog*> candidates();
+  /// Whether `older` has the same history as the life.
+  bool is_continued_by(const archive::Catalog& catalog) const;
+  std::string list_of_lives();
+
+  std::vector<UnpackedSnapshot> unpacked_;
+};
+
+}  // namespace etcdpp::ctl

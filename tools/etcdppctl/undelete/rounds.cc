@@ -1,0 +1,59 @@
+#include "rounds.h"
+
+#include <bit>
+#include <ranges>
+#include <string>
+#include <utility>
+
+#include <etcdpp/recovery/errc.h>
+
+namespace etcdpp::ctl::undelete {
+
+std::vector<Round> rounds_for(const PastSources& places, const Wish& wish) {
+  if (places.life == nullptr) return {{.with_format_1 = true}};
+  if (wish.revision > 0) return {{places.life->span_of(wish.revision), true}};
+  const archive::Outline outline = places.life->outline();
+  const std::vector<archive::Stretch> stretches = outline.stretches();
+  const std::vector<wal::Moment> beginnings = outline.beginnings();
+  std::vector<Round> rounds;
+  for (const auto& [first, last] : stretches | std::views::reverse) {
+    std::size_t count = 0;
+    for (const wal::Moment& beginning : beginnings | std::views::reverse) {
+      if (beginning.index < first.index || beginning.index > last.index) continue;
+      if (beginning == first || (!wish.all && std::has_single_bit(++count)))
+        rounds.push_back({archive::Span{beginning.index, last.index}});
+    }
+  }
+  if (rounds.empty() || !places.older.empty())
+    rounds.insert(wish.all ? rounds.begin() : rounds.end(), {archive::Span{0, outline.newest()->index}, true});
+  return rounds;
+}
+
+base::Result<std::vector<Source>> sources_of(const Round& round, PastSources& places, const Wish& wish,
+                                             const Workplace& place) {
+  std::vector<std::string> paths, doubts;
+  if (round.span) {
+    ETCDPP_ASSIGN(paths, places.reader.fetch(*places.life, *round.span, place.scratch));
+    doubts = places.reader.faults();
+    for (const archive::Gap& gap : places.life->outline().gaps())
+      if (gap.last_entry > round.span->from)
+        doubts.push_back("The archive has a gap, so values may be outdated: " + archive::describe(gap) + ".");
+  }
+  if (round.with_format_1) paths.insert(paths.end(), places.older.begin(), places.older.end());
+  paths.insert(paths.end(), places.files.begin(), places.files.end());
+  if (paths.empty())
+    return base::Error(recovery::Errc::kUnreachable,
+                       doubts.empty() ? "the archive does not reach so far back" : doubts.front());
+  ETCDPP_ASSIGN(std::vector<Source> sources, file_sources(paths, wish, place));
+  for (Source& source : sources) {
+    source = [&places, doubts, plain = std::move(source)](Past& past) -> base::Result<Reading> {
+      ETCDPP_ASSIGN(Reading reading, plain(past));
+      for (std::string& doubt : reading.doubts) doubt = places.about_objects(std::move(doubt));
+      reading.doubts.insert(reading.doubts.end(), doubts.begin(), doubts.end());
+      return reading;
+    };
+  }
+  return sources;
+}
+
+}  // namespace etcdpp::ctl::undelete
