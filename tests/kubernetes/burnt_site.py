@@ -5,6 +5,7 @@ import shlex
 import shutil
 import subprocess
 import time
+from contextlib import suppress
 
 from control_plane import ApiServer
 from kubeadm_swap import CONFIG_MAPS, kubeadm_flags
@@ -24,7 +25,8 @@ def create(api, name):
 
 
 def cached_names(api):
-    with api.request(f"{CONFIG_MAPS}?resourceVersion=0") as answer:
+    """While the API server fills its cache again, it refuses, and this is None."""
+    with suppress(OSError), api.request(f"{CONFIG_MAPS}?resourceVersion=0") as answer:
         return {it["metadata"]["name"] for it in json.load(answer)["items"]}
 
 
