@@ -4,8 +4,8 @@ etcdpp_add_library(recovery
     src/storage_version.cc src/survey.cc src/ways.cc src/renamings.cc src/volumes.cc src/apply_rest.cc
     src/completeness.cc src/conflict.cc src/containment.cc src/lineage.cc src/log_facts_reader.cc src/past_state.cc
     src/arriving_hash.cc
-  DEPS etcdpp::base etcdpp::backend etcdpp::bolt etcdpp::config etcdpp::inspect etcdpp::raft etcdpp::repair etcdpp::state etcdpp::wal
-  PRIVATE_DEPS etcdpp::exchange etcdpp::mvcc etcdpp::proto)
+  DEPS etcdpp::base etcdpp::backend etcdpp::bolt etcdpp::config etcdpp::inspect etcdpp::raft etcdpp::repair etcdpp::state etcdpp::wal etcdpp::exchange
+  PRIVATE_DEPS etcdpp::mvcc etcdpp::proto)
 
 etcdpp_add_test(recovery_test
   SOURCES src/choice_test.cc src/history_test.cc src/incoming_snapshot_test.cc src/restore_test.cc src/snapshot_file_test.cc src/staging_test.cc

@@ -85,7 +85,8 @@ base::Result<std::vector<wal::Moment>> read_piece(std::unique_ptr<base::File> fi
         if (const auto moment = wal::parse_moment_line(packing::take_line(lines))) moments.push_back(*moment);
     } else if (is_of_type(record, wal::RecordType::kEntry)) {
       const EntryHead head = head_of(record.data);
-      if (last == item.end.index || head.index != ++last) return other;
+      if (last == item.end.index || head.index != last + 1) return other;
+      last = head.index;
       if (last == item.end.index && (head.term != item.term || head.request() != item.request)) return other;
       ETCDPP_TRY(visit(head, record.data));
     }

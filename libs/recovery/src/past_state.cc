@@ -110,12 +110,23 @@ base::Result<std::vector<std::string>> PastStates::check_snapshots() {
 }
 
 base::Result<PastPoint> PastStates::make(const PastTarget& target, const std::string& snapshot) {
+  return reach(target, [&snapshot](server::Replay& replay) { return snapshot.empty() ? base::Result<>() : replay.save(snapshot); });
+}
+
+base::Result<PastPoint> PastStates::make_rows(const PastTarget& target, exchange::RowSource& rows) {
+  return reach(target, [&rows](server::Replay& replay) -> base::Result<> {
+    ETCDPP_ASSIGN(rows, replay.rows());
+    return {};
+  });
+}
+
+base::Result<PastPoint> PastStates::reach(const PastTarget& target, const std::function<base::Result<>(server::Replay&)>& then) {
   raft::Index tried = 0;
   const auto try_way = [&](const Way& way) -> base::Result<std::optional<PastPoint>> {
     tried = std::max(tried, way.end());
     ETCDPP_ASSIGN(const auto replay, follow(way, target));
     if (!is_at(*replay, target)) return std::optional<PastPoint>();
-    if (!snapshot.empty()) ETCDPP_TRY(replay->save(snapshot));
+    ETCDPP_TRY(then(*replay));
     return std::optional(PastPoint{replay->index(), replay->revision(), way});
   };
   // The nearest beginning is best. Another one can only be better if its way is longer.

@@ -31,10 +31,10 @@ base::Result<> check_version(const std::string& path, const std::string& version
 /// Checks the hash of the snapshot while its rows are copied. The copy is complete only after end().
 class HashCheck {
  public:
-  HashCheck(const SnapshotFile& file, const RestoreOptions& options) {
-    if (options.skip_hash_check) return;
+  HashCheck(const SnapshotFile* file, const RestoreOptions& options) {
+    if (options.skip_hash_check || file == nullptr) return;
     if (options.threads) worker_.emplace("hash");
-    const auto check = [this, &file] { result_ = file.check_hash(); };
+    const auto check = [this, file] { result_ = file->check_hash(); };
     if (worker_) worker_->start(check);
     else check();
   }
@@ -112,6 +112,27 @@ class Copy {
   std::uint64_t users_ = 0;
 };
 
+base::Result<exchange::EtcdFacts> read_snapshot(const RestoreOptions& options, const exchange::RowSink& sink, const exchange::Import::Progress& tell) {
+  ETCDPP_ASSIGN(const auto import, exchange::Import::open(options.env, options.snapshot));
+  ETCDPP_TRY(check_version(options.snapshot, import->facts().storage_version.value_or("")));
+  ETCDPP_TRY(import->copy_to(sink, tell));
+  return import->facts();
+}
+
+base::Result<exchange::EtcdFacts> read_rows(const exchange::RowSource& rows, const exchange::RowSink& sink, const exchange::Import::Progress& tell) {
+  const std::string origin = "the state";
+  exchange::RowCheck check(origin);
+  std::uint64_t done = 0;
+  const auto pass_on = [&](Bucket bucket, base::BytesView key, base::BytesView value) -> base::Result<> {
+    ETCDPP_TRY(check.add(bucket, key, value));
+    tell(done += key.size() + value.size(), rows.bytes);
+    return sink(bucket, key, value);
+  };
+  ETCDPP_TRY(rows.read(pass_on));
+  ETCDPP_TRY(check_version(origin, check.facts().storage_version.value_or("")));
+  return check.facts();
+}
+
 }  // namespace
 
 base::Result<> check_restore(const RestoreOptions& options) {
@@ -123,7 +144,7 @@ base::Result<Restored> restore(const RestoreOptions& options, const Progress& pr
   Restored restored;
   ETCDPP_ASSIGN(restored.member, new_member(options.member, options.resolve));
   restored.data_dir = data_dir_of(options);
-  ETCDPP_ASSIGN(const auto snapshot, SnapshotFile::open(options.env, options.snapshot));
+  ETCDPP_ASSIGN(const auto snapshot, options.rows.read ? nullptr : SnapshotFile::open(options.env, options.snapshot));
   ETCDPP_ASSIGN(const auto directory, MemberDirectory::create({.env = options.env,
                                                                .clock = options.clock,
                                                                .data_dir = restored.data_dir,
@@ -134,28 +155,26 @@ base::Result<Restored> restore(const RestoreOptions& options, const Progress& pr
                                                                .scratch = options.scratch}));
   restored.removed_leftovers = directory->removed_leftovers();
 
-  HashCheck hash(*snapshot, options);
+  HashCheck hash(snapshot.get(), options);
   if (!options.threads) ETCDPP_TRY(hash.end());
   const auto copy_rows = [&]() -> base::Result<> {
-    ETCDPP_ASSIGN(const auto import, exchange::Import::open(options.env, options.snapshot));
-    ETCDPP_TRY(check_version(options.snapshot, import->facts().storage_version.value_or("")));
     Copy copy(*directory, options.bump_revision);
     base::Result<> go_on;
     const auto add = [&](Bucket bucket, base::BytesView key, base::BytesView value) {
+      ++restored.rows;
       const bool cleared = options.clear_alarms && bucket == Bucket::kAlarm;
       restored.cleared_alarms += cleared;
       return go_on && !cleared ? copy.add(bucket, key, value) : go_on;
     };
     const auto tell = [&](std::uint64_t done, std::uint64_t total) { if (progress) go_on = progress(done, total); };
-    ETCDPP_TRY(import->copy_to(add, tell));
+    ETCDPP_ASSIGN(const exchange::EtcdFacts facts, snapshot ? read_snapshot(options, add, tell) : read_rows(options.rows, add, tell));
     ETCDPP_TRY(copy.end_keys());
     restored.revision = copy.revision();
     restored.state_hash = copy.hash();
     restored.users = copy.users();
-    restored.rows = import->rows();
-    restored.storage_version = import->facts().storage_version.value_or("");
-    restored.auth_enabled = import->facts().auth_enabled;
-    restored.foreign_buckets = import->facts().foreign_buckets;
+    restored.storage_version = facts.storage_version.value_or("");
+    restored.auth_enabled = facts.auth_enabled;
+    restored.foreign_buckets = facts.foreign_buckets;
     return {};
   };
   const auto copied = copy_rows();

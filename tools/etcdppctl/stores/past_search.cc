@@ -23,14 +23,13 @@ struct PastSearch {
   const PastWish& wish;
   const FetchedPast& fetched;
   const std::vector<std::string>& paths;
-  const std::string& snapshot;
+  exchange::RowSource& rows;
   const base::Clock& clock;
   base::ProgressBar& progress;
 
   base::Result<PastReport> run(recovery::ReadOf how_much, const std::string& scratch) const {
     base::Env& env = base::posix_env();
     ETCDPP_TRY(env.make_directories(scratch));
-    if (env.exists(snapshot)) ETCDPP_TRY(env.remove(snapshot));
     PastReport report{.dry_run = wish.dry_run};
     ETCDPP_ASSIGN(report.history, recovery::read_history(env, paths, wish.state, how_much, scratch, progress));
     add_times(report.history.times);
@@ -41,7 +40,7 @@ struct PastSearch {
                       std::back_inserter(report.doubts));
     if (wish.names_a_state()) {
       ETCDPP_ASSIGN(const recovery::PastTarget target, target_in(report.history));
-      ETCDPP_ASSIGN(report.point, states.make(target, snapshot));
+      ETCDPP_ASSIGN(report.point, wish.dry_run ? states.make(target, "") : states.make_rows(target, rows));
       if (wish.state.time) report.moment = report.history.times.before;
       if (wish.latest && fetched.times.last && fetched.times.last->index == target.index)
         report.moment = fetched.times.last;
@@ -122,7 +121,7 @@ void name_objects(PastReport& report, const PastSources& sources) {
 
 }  // namespace
 
-base::Result<PastReport> find_past_state(PastSources& sources, const PastWish& wish, const std::string& snapshot,
+base::Result<PastReport> find_past_state(PastSources& sources, const PastWish& wish, exchange::RowSource& rows,
                                          const std::string& scratch, const base::Clock& clock,
                                          base::ProgressBar& progress) {
   using enum recovery::ReadOf;
@@ -138,7 +137,7 @@ base::Result<PastReport> find_past_state(PastSources& sources, const PastWish& w
   paths.insert(paths.end(), fetched.directories.begin(), fetched.directories.end());
   paths.insert(paths.end(), sources.files.begin(), sources.files.end());
 
-  const PastSearch search{wish, fetched, paths, snapshot, clock, progress};
+  const PastSearch search{wish, fetched, paths, rows, clock, progress};
   auto found = search.run(may_skip_chapters ? kNeeded : kAll, work.path() + "/first");
   // Perhaps the moments have misled. If not, this gives the better message.
   if (!found && may_skip_chapters) found = search.run(kAll, work.path() + "/all");

@@ -22,12 +22,12 @@ struct PastWish {
   bool names_a_state() const { return latest || state.revision || state.time || state.index; }
 };
 
-/// Fetches what the state needs into `scratch`, and makes the state. It is written into the new file `snapshot`, unless
-/// that is empty. The life must be chosen.
+/// Fetches what the state needs into `scratch`, and makes the state. Except in a dry run, `rows` gets it.
+/// The life must be chosen.
 ///
 /// The state is exactly the wanted one. If an object that it needs is missing or damaged, and nothing else has its
 /// entries, the error is recovery::Errc::kUnreachable, and names the gap.
-base::Result<PastReport> find_past_state(PastSources& sources, const PastWish& wish, const std::string& snapshot,
+base::Result<PastReport> find_past_state(PastSources& sources, const PastWish& wish, exchange::RowSource& rows,
                                          const std::string& scratch, const base::Clock& clock,
                                          base::ProgressBar& progress);
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include <etcdpp/backend/fresh_database.h>
+#include <etcdpp/backend/resident_pages.h>
 #include <etcdpp/bolt/file_writer.h>
 #include <etcdpp/exchange/export.h>
 #include <etcdpp/exchange/import.h>
@@ -72,7 +73,8 @@ class Replay::State {
   std::uint64_t index() const { return loop_->applied_index(); }
   std::int64_t revision() const { return applied_->store.revision(); }
 
-  base::Result<> save(const std::string& path) {
+  /// Finishes compactions and commits, and begins an export of the result.
+  base::Result<std::unique_ptr<exchange::Export>> settle() {
     // An entry that is refused changes nothing, but one that the database has failed on may be half applied.
     if (const auto why = failure_.error(); why && is_fatal(*why)) return *why;
     for (bool did = true; did;) {
@@ -83,7 +85,29 @@ class Replay::State {
       // The next compaction may be waiting.
       did |= compacted != applied_->store.compaction().finished_revision();
     }
-    ETCDPP_ASSIGN(const auto source, exchange::Export::begin(applied_->backend->database()));
+    return exchange::Export::begin(applied_->backend->database());
+  }
+
+  base::Result<exchange::RowSource> rows() {
+    ETCDPP_ASSIGN(const std::shared_ptr<exchange::Export> source, settle());
+    const auto read = [source, database = applied_->backend->database()](const exchange::RowSink& sink) -> base::Result<> {
+      std::size_t resident = 0;
+      for (const backend::Bucket bucket : backend::kBuckets)
+        ETCDPP_TRY(source->scan(bucket, [&](base::BytesView key, base::BytesView value) {
+          resident += key.size() + value.size();
+          if (resident > kMostResidentBytes) {
+            backend::release_resident_pages(*database);
+            resident = 0;
+          }
+          return sink(bucket, key, value);
+        }));
+      return {};
+    };
+    return exchange::RowSource{read, applied_->backend->sizes().live};
+  }
+
+  base::Result<> save(const std::string& path) {
+    ETCDPP_ASSIGN(const auto source, settle());
     ETCDPP_ASSIGN(const auto file, bolt::FileWriter::create(options_.env, path));
     ETCDPP_TRY(exchange::write_buckets([&source](backend::Bucket bucket, const backend::RowVisitor& visit) { return source->scan(bucket, visit); }, file->rows()));
     ETCDPP_TRY(file->finish(true));
@@ -92,6 +116,7 @@ class Replay::State {
 
  private:
   static constexpr std::size_t kAnyNumber = 1'000;
+  static constexpr std::size_t kMostResidentBytes = 8u << 20;
 
   ApplyLoop::Ports ports() {
     return {.raft = raft_,
@@ -116,6 +141,7 @@ class Replay::State {
       // A member would wait for space, and keep its buffers.
       if (disk_full_) return base::Error(backend::Errc::kNoSpace, options_.directory);
       if (!did) return {};
+      backend::release_resident_pages(*applied_->backend->database());
     }
   }
 
@@ -155,5 +181,6 @@ std::uint64_t Replay::index() const { return state_->index(); }
 std::int64_t Replay::revision() const { return state_->revision(); }
 std::uint64_t Replay::user_changes() const { return 0; }
 base::Result<> Replay::save(const std::string& path) { return state_->save(path); }
+base::Result<exchange::RowSource> Replay::rows() { return state_->rows(); }
 
 }  // namespace etcdpp::server

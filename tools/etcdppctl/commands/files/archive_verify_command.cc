@@ -96,17 +96,17 @@ base::Result<mvcc::KeyValueHash> hash_of_restored(PastSources& sources, const st
                                                   const std::string& scratch, const base::Clock& clock,
                                                   base::ProgressBar& progress) {
   const std::string url = "http://127.0.0.1:2380";
-  const recovery::RestoreOptions options{.env = base::posix_env(),
-                                         .clock = clock,
-                                         .snapshot = scratch + "/state.db",
-                                         .member = {.name = "trial",
-                                                    .initial_cluster = "trial=" + url,
-                                                    .initial_cluster_token = "trial",
-                                                    .initial_advertise_peer_urls = url},
-                                         .data_dir = scratch + "/trial.etcd",
-                                         .wal_dir = ""};
+  recovery::RestoreOptions options{.env = base::posix_env(),
+                                   .clock = clock,
+                                   .snapshot = "",
+                                   .member = {.name = "trial",
+                                              .initial_cluster = "trial=" + url,
+                                              .initial_cluster_token = "trial",
+                                              .initial_advertise_peer_urls = url},
+                                   .data_dir = scratch + "/trial.etcd",
+                                   .wal_dir = ""};
   const PastWish wish = live ? PastWish{.state = {.index = live->index}} : PastWish{.latest = true};
-  ETCDPP_TRY(find_past_state(sources, wish, options.snapshot, scratch, clock, progress));
+  ETCDPP_TRY(find_past_state(sources, wish, options.rows, scratch, clock, progress));
   progress.begin("restoring", 0);
   ETCDPP_TRY(recovery::restore(options, [&progress](std::uint64_t done, std::uint64_t total) -> base::Result<> {
     progress.set(done, total);

@@ -86,8 +86,7 @@ Outcome<> check_fixed_time(const Session& session, const PastWish& wish, const r
 base::Result<PastReport> restore_past(const Session& session, PastSources& sources, const PastWish& wish, recovery::RestoreOptions& options, ScratchDirectory& scratch,
                                       base::ProgressBar& progress) {
   ETCDPP_TRY(sources.unpack_snapshots(session.flags.list("identity"), scratch.path(), progress));
-  if (!wish.dry_run) options.snapshot = scratch.path() + "/state.db";
-  auto found = find_past_state(sources, wish, options.snapshot, scratch.path(), options.clock, progress);
+  auto found = find_past_state(sources, wish, options.rows, scratch.path(), options.clock, progress);
   if (!found || wish.dry_run) return found;
   PastReport& report = *found;
   // A signal counts when the directory is complete.

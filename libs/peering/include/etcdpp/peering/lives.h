@@ -47,8 +47,7 @@ class Lives {
 
   mutable std::mutex mutex_;
   std::optional<archive::Life> life_ ETCDPP_GUARDED_BY(mutex_);
-  /// Held while the life changes, so that no question waits for the disk.
-  std::mutex changing_;
+  std::mutex changing_;  // guards the file, so that known() never waits for the disk
 };
 
 }  // namespace etcdpp::server

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -52,10 +53,13 @@ class PastStates {
   base::Result<std::vector<std::string>> check_snapshots();
   /// Makes the state, and writes it as a snapshot, unless `snapshot` is empty.
   base::Result<PastPoint> make(const PastTarget& target, const std::string& snapshot);
+  /// Makes the state, and gives its rows instead, for RestoreOptions::rows.
+  base::Result<PastPoint> make_rows(const PastTarget& target, exchange::RowSource& rows);
   /// Everything that can be made. This applies the entries behind the last database, because only that tells their revisions.
   base::Result<std::vector<RevisionRange>> ranges();
 
  private:
+  base::Result<PastPoint> reach(const PastTarget& target, const std::function<base::Result<>(server::Replay&)>& then);
   /// Goes along a way until the target, or until its end. The result of the call before must be gone.
   base::Result<std::unique_ptr<server::Replay>> follow(const Way& way, const PastTarget& target);
   base::Error unreachable(const PastTarget& target);

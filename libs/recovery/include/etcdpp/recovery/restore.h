@@ -8,6 +8,7 @@
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/result.h>
+#include <etcdpp/exchange/row_source.h>
 #include <etcdpp/recovery/member_directory.h>
 #include <etcdpp/recovery/new_member.h>
 #include <etcdpp/recovery/snapshot_file.h>
@@ -40,6 +41,8 @@ struct RestoreOptions {
   std::optional<std::uint32_t> expected_state_hash{};
   /// A directory of the caller, which may be in `data_dir`.
   std::string scratch{};
+  /// If there are rows, they are restored, and there is no snapshot.
+  exchange::RowSource rows{};
 };
 
 /// What was restored.

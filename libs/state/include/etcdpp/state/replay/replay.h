@@ -7,6 +7,7 @@
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/result.h>
+#include <etcdpp/exchange/row_source.h>
 #include <etcdpp/mvcc/commit_observer.h>
 #include <etcdpp/raft/types.h>
 
@@ -48,6 +49,8 @@ class Replay {
 
   /// Writes the present state into a new file, as `snapshot save` does.
   base::Result<> save(const std::string& path);
+  /// The same rows without a file. They can still be read when the replay and its directory are gone.
+  base::Result<exchange::RowSource> rows();
 
  private:
   class State;
