@@ -1,6 +1,7 @@
 #include <etcdpp/peering/lives.h>
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -13,7 +14,7 @@
 namespace etcdpp::server {
 namespace {
 
-/// GET tells the known life, or nothing. POST tells one that is later than the life in its body.
+/// GET tells the known life, or nothing. POST tells one that is later than the life in its body. PUT offers a life.
 constexpr const char* kLifePath = "/etcdpp/life";
 constexpr base::Duration kLifePatience = std::chrono::seconds(2);
 constexpr base::Duration kNewLifePatience = std::chrono::seconds(10);
@@ -65,12 +66,14 @@ void Lives::add_endpoint(net::HttpServer& peer_port, ReaderPool& readers) {
     if (request.header("X-Etcd-Cluster-ID") != base::hex(cluster_.state().cluster_id))
       return exchange->respond(net::HttpResponse::text(412, "cluster ID mismatch"));
     if (request.method == "GET") return exchange->respond(net::HttpResponse::text(200, text_of_life(known())));
-    if (request.method != "POST") return exchange->respond(net::method_not_allowed());
+    const auto named = of_this_cluster(archive::parse_life(request.body));
+    const bool offered = request.method == "PUT" && named;
+    if (!offered && request.method != "POST") return exchange->respond(net::method_not_allowed());
     // If there is no room for the job, the exchange answers with an error.
-    const auto ended = archive::parse_life(request.body);
     auto& home = exchange->executor();
-    readers.run([this, ended, &home, exchange = std::move(exchange)]() mutable {
-      home.post([text = text_of_life(begin_after(ended)), exchange = std::move(exchange)] {
+    readers.run([this, named, offered, &home, exchange = std::move(exchange)]() mutable {
+      const archive::Life life = offered ? adopt(*named, named) : begin_after(named);
+      home.post([text = text_of_life(life), exchange = std::move(exchange)] {
         exchange->respond(net::HttpResponse::text(200, text));
       });
     });
@@ -80,25 +83,32 @@ void Lives::add_endpoint(net::HttpServer& peer_port, ReaderPool& readers) {
 archive::Life Lives::agree(const std::optional<archive::Life>& ended) {
   const MemberState& state = cluster_.state();
   const auto facts = cluster_.facts();
-  const net::HttpHeaders headers{{"X-Etcd-Cluster-ID", base::hex(state.cluster_id)}};
   Questions questions(basics_.clock, tls_, config::peer_source_address(basics_.config));
+  const auto ask = [&](const MemberRecord& member, const char* method, const std::optional<archive::Life>& life,
+                       base::Duration patience) {
+    const net::HttpHeaders headers{{"X-Etcd-Cluster-ID", base::hex(state.cluster_id)}};
+    return questions.ask(member.peer_urls, {method, kLifePath, headers, text_of_life(life)}, patience);
+  };
   std::optional<archive::Life> latest = known();
+  std::map<const MemberRecord*, std::optional<archive::Life>> answers;
   const MemberRecord* founder = nullptr;
   for (const auto& [id, member] : facts->membership.members()) {
     if (id != state.member_id) {
-      const auto told = questions.ask(member.peer_urls, {.target = kLifePath, .headers = headers}, kLifePatience);
+      const auto told = ask(member, "GET", std::nullopt, kLifePatience);
       if (!told || told->status != 200) continue;
-      latest = std::max(latest, of_this_cluster(archive::parse_life(told->body)));
+      answers[&member] = of_this_cluster(archive::parse_life(told->body));
+      latest = std::max(latest, answers[&member]);
     }
     if (founder == nullptr || id == state.leader) founder = &member;
   }
-  if (latest <= ended && founder != nullptr && founder->id != state.member_id) {
-    const net::OutgoingRequest begin{
-        .method = "POST", .target = kLifePath, .headers = headers, .body = text_of_life(ended)};
-    if (const auto told = questions.ask(founder->peer_urls, begin, kNewLifePatience))
+  if (latest <= ended && answers.contains(founder))
+    if (const auto told = ask(*founder, "POST", ended, kNewLifePatience))
       latest = of_this_cluster(archive::parse_life(told->body));
-  }
-  return latest > ended ? adopt(*latest, latest) : begin_after(ended);
+  const archive::Life life = latest > ended ? adopt(*latest, latest) : begin_after(ended);
+  // The life must outlast the directory of this member, also if no other one has an archive.
+  for (const auto& [member, theirs] : answers)
+    if (theirs < life) static_cast<void>(ask(*member, "PUT", life, kLifePatience));
+  return life;
 }
 
 }  // namespace etcdpp::server

@@ -7,15 +7,14 @@ usage: archives.py <etcdppctl> <etcdppd>
 import json
 import re
 import shutil
-import sys
 import threading
 from pathlib import Path
 
 from buckets import BUCKET, SECRET, Exchange, Minio, Proxy
 from member import check, check_equal, free_port, read, wait_until
-from members import metric
+from members import Members, metric
 from moments import await_archived, moment_of
-from restoring import CTL, SHELL_ENV, WORK, at, keys_in, printed, run, run_parts, start, succeeds
+from restoring import CTL, SERVER, SHELL_ENV, WORK, at, keys_in, printed, run, run_parts, start, succeeds
 from ui_page import Ui
 
 PAGE = Path(__file__).resolve().parents[3] / "docs/operations/backup.md"
@@ -166,6 +165,19 @@ def several_lives(store):
     check_equal("each has its own keys", found, [["a", "b"], ["a", "rolled back"], ["x", "y"]])
 
 
+def only_archiver_forgets():
+    archive = at("of-one-member")
+    with Members(CTL, SERVER) as members:
+        notes = [Path(members.directory(name), "member/LIFE") for name in members.all]
+        for _ in range(2):
+            members.all["m1"].end()
+            notes[0].unlink(missing_ok=True)
+            assert members.restart("m1", {"--wal-archive": archive}).await_ready()
+            await_archived(members.all["m1"])
+            wait_until("each member knows the life", lambda: all(map(Path.exists, notes)))
+    check_equal("the life goes on", len(lives(archive)), 1)
+
+
 def bucket_in_trouble():
     archive, released = f"{minio.address}/trouble", threading.Event()
     with Proxy(minio, lambda exchange: exchange.refuse(403, "AccessDenied")) as proxy:
@@ -216,7 +228,7 @@ def the_page():
 
 def in_both_stores():
     for store in (Directory(), minio):
-        print(store.address, file=sys.stderr)
+        print(store.address, flush=True)
         damaged_objects(store)
         several_lives(store)
 
@@ -225,4 +237,4 @@ with Minio(WORK) as minio:
     path = SHELL_ENV["PATH"]
     SHELL_ENV.clear()
     SHELL_ENV.update(minio.env, PATH=path)
-    run_parts(the_page, in_both_stores, bucket_in_trouble)
+    run_parts(the_page, in_both_stores, only_archiver_forgets, bucket_in_trouble)

@@ -73,6 +73,8 @@ base::Result<FetchedPast> fetch_past(PastSources& sources, const PastWish& wish,
   archive::Catalog& life = *sources.life;
   const archive::Outline outline = life.outline();
   const std::vector<wal::Moment> beginnings = outline.beginnings();
+  // The first pieces of a life have the end of the chapters before it.
+  const archive::Span bridge{0, life.items.front().end.index};
   FetchedPast fetched;
   recovery::Times& times = fetched.times;
   times.first = beginnings.empty() ? life.items.front().end : beginnings.front();
@@ -91,8 +93,6 @@ base::Result<FetchedPast> fetch_past(PastSources& sources, const PastWish& wish,
   const bool is_alone = sources.files.empty() && sources.older.empty();
   if (const auto why = shortfall_for(goal, sources); why && is_alone) return *why;
   archive::Span span = goal.index ? archive::Span{*goal.index, *goal.index} : life.span_of(goal.revision);
-  // The first pieces of a life have the end of the chapters before it.
-  const archive::Span bridge{0, life.items.front().end.index};
   span.to = std::max(span.to, span.from == 0 ? bridge.to : 0);
   ETCDPP_ASSIGN(fetched.directories, sources.reader.fetch(life, span, scratch));
   if (wish.dry_run && !sources.older.empty()) {

@@ -201,7 +201,7 @@ base::Result<archive::Applied> Archiver::caught_up(std::uint64_t wanted) {
 base::Result<> Archiver::pace() {
   if (log_.is_slow(member_.storage().present_sync())) rest(kArchiveGlance);
   if (writer_.clock.now() >= target_.deadline->load()) return base::Error(Errc::kStopped);
-  return {};
+  return exports_.check_growth();
 }
 
 void Archiver::collect(Families& families) const {

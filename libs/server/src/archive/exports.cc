@@ -1,5 +1,6 @@
 #include "exports.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <etcdpp/state/errc.h>
@@ -8,6 +9,12 @@ namespace etcdpp::server {
 namespace {
 
 constexpr base::Duration kEarlyExportLife = std::chrono::minutes(1);
+/// An export may leave this much of the file unused, or as much as is in use.
+constexpr std::uint64_t kGrowthForExport = 1U << 30;
+
+std::uint64_t unused_bytes(const backend::Sizes& sizes) {
+  return sizes.allocated - std::min(sizes.allocated, sizes.live);
+}
 
 }  // namespace
 
@@ -55,6 +62,8 @@ void ArchiveExports::drop_early(std::uint64_t archived_index) {
 }
 
 base::Result<archive::Keeper::Exported> ArchiveExports::take(std::uint64_t least, const std::function<bool()>& rest) {
+  const backend::Sizes sizes = storage_.sizes();
+  most_unused_bytes_ = unused_bytes(sizes) + std::max(kGrowthForExport, sizes.live);
   std::shared_ptr<Pending> pending;
   {
     const std::lock_guard lock(mutex_);
@@ -66,6 +75,12 @@ base::Result<archive::Keeper::Exported> ArchiveExports::take(std::uint64_t least
     if (pending->result) return *std::move(pending->result);
   } while (rest());
   return base::Error(Errc::kStopped);
+}
+
+base::Result<> ArchiveExports::check_growth() const {
+  if (unused_bytes(storage_.sizes()) <= most_unused_bytes_) return {};
+  return base::Error(std::make_error_code(std::errc::file_too_large),
+                     "the archive is too slow for the database, whose file grows while it is sent");
 }
 
 }  // namespace etcdpp::server

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -29,6 +30,8 @@ class ArchiveExports {
   void drop_early(std::uint64_t archived_index);
   /// An export that has applied at least `least`. While it waits, it calls `rest`, which returns false to give up.
   base::Result<archive::Keeper::Exported> take(std::uint64_t least, const std::function<bool()>& rest);
+  /// Fails if the export from take() must end, because the pages that it holds have made the file too large.
+  base::Result<> check_growth() const;
 
  private:
   /// If the member stops, it may never get a result.
@@ -45,6 +48,7 @@ class ArchiveExports {
 
   const Storage storage_;
   const base::Clock& clock_;
+  std::atomic<std::uint64_t> most_unused_bytes_{0};
   std::mutex mutex_;
   std::shared_ptr<Pending> early_ ETCDPP_GUARDED_BY(mutex_);
 };
