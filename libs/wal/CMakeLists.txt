@@ -10,6 +10,6 @@ target_link_libraries(etcdpp_wal_with_bugs PRIVATE etcdpp::proto)
 target_include_directories(etcdpp_wal_with_bugs INTERFACE src)
 
 etcdpp_add_test(wal_test
-  SOURCES src/archive_test.cc src/samples_test.cc src/seal_test.cc src/snapshot_file_test.cc src/wal_crash_test.cc src/wal_test.cc
+  SOURCES src/archive_test.cc src/samples_test.cc src/seal_test.cc src/snapshot_file_test.cc src/wal_crash_test.cc src/wal_test.cc src/find_start_test.cc
   DEPS etcdpp::wal etcdpp::proto etcdpp_test_support nlohmann_json::nlohmann_json)
 etcdpp_compile_alone(src/wal_crash_test.cc)

@@ -38,8 +38,9 @@ base::Result<PresentLog> PresentLog::read(base::Env& env, const std::string& dir
   if (!wal::exists(env, directory)) return PresentLog{};
   ETCDPP_ASSIGN(const auto markers, wal::valid_snapshots(env, directory));
   for (const wal::SnapshotMarker& marker : markers) {
+    // Between an older marker and that of an installed snapshot, entries may be missing or replaced. A start must know that.
+    if (const auto start = wal::find_start(env, directory, marker.index); !start && start.error().code == wal::Errc::kSliceOutOfRange) continue;
     auto read = wal::read_all(env, directory, marker);
-    // Between an older marker and that of an installed snapshot, entries may be missing.
     if (read && marker.index + read->entries.size() >= markers.back().index) return PresentLog{marker.index, std::move(read->entries)};
     if (&marker == &markers.back()) return base::Error(std::move(read.error()));
   }

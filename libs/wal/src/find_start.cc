@@ -30,6 +30,10 @@ base::Result<Start> find_start(base::Env& env, const std::string& directory, std
   ETCDPP_ASSIGN(const ReadResult read, read_all(env, directory, *older));
   if (const std::uint64_t end = read.entries.empty() ? older->index : read.entries.back().index; end < newest.index)
     return base::Error(Errc::kSliceOutOfRange, directory + ": the marker " + std::to_string(newest.index) + " follows entry " + std::to_string(end));
+  // Such a snapshot also replaces entries that were never committed, without overwriting them.
+  for (const SnapshotMarker& marker : markers)
+    if (marker.index > older->index && marker.index <= newest.index && read.entries[marker.index - older->index - 1].term != marker.term)
+      return base::Error(Errc::kSliceOutOfRange, directory + ": the snapshot of the marker " + std::to_string(marker.index) + " has replaced entries before it");
   if (older->index == 0 && begun_by_restore(read.entries, std::prev(older)->index))
     return refuse("the log began when a snapshot was restored, and does not contain the keys of that snapshot");
   return Start{*older, true};
