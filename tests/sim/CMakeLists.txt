@@ -32,6 +32,9 @@ foreach(bug broken-frame-is-torn zero-word-is-end seal-before-sync seal-in-value
 endforeach()
 add_test(NAME sim_repairs COMMAND etcdpp_sim --repairs --seeds 20 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 set_tests_properties(sim_repairs PROPERTIES LABELS sim TIMEOUT 600)
+# In this run, a member with a new id restarts while it passes through the memberships of its old one.
+add_test(NAME sim_repairs_restarted_replacement COMMAND etcdpp_sim --repairs --from 3994 --seeds 1 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+set_tests_properties(sim_repairs_restarted_replacement PROPERTIES LABELS sim TIMEOUT 600)
 # Each search ends with its first find.
 foreach(bug no-floor refill-in-same-term campaign-under-floor floor-dropped-early same-id-after-wipe)
   add_test(NAME sim_repairs_finds_${bug} COMMAND etcdpp_sim --repairs --seeds 400 --verify-every 0 --bug ${bug} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")

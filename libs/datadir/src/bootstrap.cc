@@ -194,15 +194,17 @@ base::Result<> check_replay(const BootstrapOptions& o, const backend::Backend& b
 /// Somebody may have copied the directory of another member here. This member would then have that one's id, and both would vote for it.
 /// Only the flags can tell: they are without meaning for a directory that has a log, unless name and addresses are those of another member.
 base::Result<> check_owner(const BootstrapOptions& o, const Membership& membership, std::uint64_t self) {
+  // A replacement that is catching up passes through the memberships of its predecessor, whose name and addresses it has.
+  const MemberRecord* const owner = membership.find(self);
+  if (owner == nullptr) return {};
   const std::vector<std::string> urls = config::url_texts(o.config.initial_advertise_peer_urls);
   for (const auto& [id, member] : membership.members()) {
     if (id == self || member.name != o.config.name || !std::ranges::is_permutation(member.peer_urls, urls)) continue;
-    const auto owner = membership.members().find(self);
     return base::Error(Errc::kBadDataDirectory,
                        fmt::format("{0} belongs to member {1:x} (\"{2}\"), but --name and --initial-advertise-peer-urls are those of member {3:x} (\"{4}\"). With the same data, "
                                    "both would vote as one member. Give \"{4}\" its own data directory. If that is lost, run `etcdppctl member replace {3:x}`, and start with an "
                                    "empty directory",
-                                   o.config.effective_data_dir(), self, owner == membership.members().end() ? "" : owner->second.name, id, member.name));
+                                   o.config.effective_data_dir(), self, owner->name, id, member.name));
   }
   return {};
 }
