@@ -269,6 +269,7 @@ bool Cluster::await_repairs() {
 
 void Cluster::settle() {
   world_.requests_left = UINT64_MAX;
+  world_.network.spare_proposals();
   for (const auto& machine : machines_) machine->cancel_disk_faults();
   // Changes of the membership that are under way would change what a majority is.
   const auto changes_members = [](const Fault& fault) { return fault.kind >= Fault::Kind::kAddMember && fault.kind <= Fault::Kind::kRemoveMember; };

@@ -37,7 +37,11 @@ void Network::send(std::size_t from, std::vector<raft::Message> messages) {
   for (raft::Message& message : messages) {
     // Nobody may be at the address of a member that has been added.
     const auto to = machine_of(message.to);
-    if (!to || !passes(from, *to) || random_.below(1000) < weather_.lost) continue;
+    if (!to || !passes(from, *to)) continue;
+    if (random_.below(1000) < weather_.lost && !(spares_proposals_ && message.type == raft::MessageType::kProp)) {
+      if (trace_.printed()) trace_.note("the network loses " + raft::describe(message));
+      continue;
+    }
     // The transport never sends a proposal again, because it would then be applied twice.
     if (random_.below(1000) < weather_.repeated && message.type != raft::MessageType::kProp) post(from, *to, message);
     post(from, *to, std::move(message));

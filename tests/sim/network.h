@@ -56,6 +56,8 @@ class Network {
   void carry(std::size_t from, std::size_t to, Agenda::Event arrive);
 
   void set_weather(const Weather& weather) { weather_ = weather; }
+  /// From now on, the weather loses no proposal. Nobody repeats one, so each loss costs its client a whole timeout.
+  void spare_proposals() { spares_proposals_ = true; }
   /// Each message between these machines takes this time, in addition to what the weather decides.
   void set_distance(std::size_t a, std::size_t b, base::Duration one_way) { links_[a][b].distance = links_[b][a].distance = one_way; }
   /// What a transport would measure: about the shortest of a few round trips.
@@ -78,6 +80,7 @@ class Network {
   Trace& trace_;
   const Deliver deliver_;
   Weather weather_;
+  bool spares_proposals_ = false;
   std::vector<Cut> cuts_;
   std::map<raft::NodeId, std::size_t> machines_;
   struct Link {
