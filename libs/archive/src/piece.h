@@ -11,7 +11,7 @@
 
 namespace etcdpp::archive {
 
-/// What an archive looks at in an entry. Nothing is copied, and what is malformed is 0.
+/// The fields of a log entry that the archive needs, read without a copy. A malformed field reads as 0.
 struct EntryHead {
   std::uint64_t index = 0;
   std::uint64_t term = 0;

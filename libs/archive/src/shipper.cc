@@ -72,7 +72,7 @@ base::Result<> Shipper::survey() {
     if (std::exchange(life_, life) != life)
       logger.info("archiving the log", {{"directory", folder.address()}, {"life", id_of(life)}});
     const auto resumption = outline.resumption(ports_.writer.member_id);
-    // An empty folder may also have been emptied while this member ran.
+    // If someone emptied the folder while this member ran, go on after the last entry that was sent.
     go_on_after(resumption ? *resumption : std::max(ports_.beginning(), sent_index_.load()));
     if (const auto& piece = outline.newest_piece(); piece && piece->end.index == tail_->after())
       last_request_ = piece->request;

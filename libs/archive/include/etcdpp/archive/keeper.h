@@ -45,7 +45,7 @@ class Keeper {
   };
   explicit Keeper(Ports ports) : ports_(std::move(ports)) {}
 
-  /// The next piece follows on this entry, and it is not known whether the archive leads there.
+  /// Sending starts after this log index. The archive may have a gap before it.
   void begin(const Life& life, std::uint64_t after);
   /// This piece was sent.
   void note(const Item& piece, std::span<const Applied> moments);

@@ -25,7 +25,7 @@ struct Gap {
 
 /// What the objects of one life add up to. It is pure, and its size does not grow with the number of pieces.
 ///
-/// All members apply the same entries, so the pieces of one continue the databases and the pieces of another. Pieces
+/// All members apply the same log, so a restore can combine databases and log pieces from different members. Pieces
 /// that begin with the first entry need no database.
 class Outline {
  public:
