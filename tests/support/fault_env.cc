@@ -140,6 +140,7 @@ struct FaultEnv::Node {
       // Bytes that are on disk are inside the file, also where the change of the size was lost.
       if (!change.bytes.empty()) durable.size = std::max(durable.size, std::min(change.offset + change.bytes.size(), image.size));
       if (change.shrinks) durable.cut(std::min(durable.size, *change.new_size));
+      if (change.shrinks) cut_lost_writes(*change.new_size, change);
       size_covered |= change.new_size.has_value();
     }
     for (const std::uint64_t s : covered) durable.copy_sector(image, s);
@@ -147,6 +148,11 @@ struct FaultEnv::Node {
     std::erase_if(changes, [&](const Change& c) {
       return !c.lost || (c.bytes.empty() ? size_covered : covered.contains(c.offset / kSectorSize));
     });
+  }
+  // Once a truncation is on disk, no crash brings back the earlier writes beyond it.
+  void cut_lost_writes(std::uint64_t size, const Change& truncation) {
+    for (Change* earlier = changes.data(); earlier != &truncation; ++earlier)
+      if (earlier->lost) earlier->bytes.resize(std::min<std::uint64_t>(earlier->bytes.size(), size - std::min(size, earlier->offset)));
   }
   void fail_sync() {
     std::vector<Change> pieces;  // of one sector or one size each

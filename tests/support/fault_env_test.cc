@@ -111,6 +111,20 @@ TEST_CASE("fault env: what a failed sync covered stays lost although later syncs
   CHECK(env.contents("/f").substr(0, 5) == std::string(5, '\0'));
 }
 
+TEST_CASE("fault env: a synced truncation also removes a write whose sync has failed") {
+  FaultEnv env;
+  auto file = open(env, "/f");
+  REQUIRE(env.sync_directory("/"));
+  REQUIRE(file->write_at(0, "kept, cut off"));
+  env.fail_call(0, std::errc::io_error);
+  CHECK(!file->sync_data());
+  REQUIRE(file->truncate(4));
+  REQUIRE(file->allocate(16));
+  REQUIRE(file->sync_data());
+  env.crash(FaultEnv::Loss::kNone);
+  CHECK(env.contents("/f") == "kept" + std::string(12, '\0'));
+}
+
 TEST_CASE("fault env: locks end with their file, their process or the machine") {
   FaultEnv env;
   auto a = open(env, "/f");
