@@ -35,6 +35,9 @@ set_tests_properties(sim_repairs PROPERTIES LABELS sim TIMEOUT 600)
 # In this run, a member with a new id restarts while it passes through the memberships of its old one.
 add_test(NAME sim_repairs_restarted_replacement COMMAND etcdpp_sim --repairs --from 3994 --seeds 1 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 set_tests_properties(sim_repairs_restarted_replacement PROPERTIES LABELS sim TIMEOUT 600)
+# In this one, a member restarts in the middle of a replay, when its database has only two of the three members.
+add_test(NAME sim_repairs_restarted_replay COMMAND etcdpp_sim --repairs --from 5601 --seeds 1 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+set_tests_properties(sim_repairs_restarted_replay PROPERTIES LABELS sim TIMEOUT 600)
 # Each search ends with its first find.
 foreach(bug no-floor refill-in-same-term campaign-under-floor floor-dropped-early same-id-after-wipe)
   add_test(NAME sim_repairs_finds_${bug} COMMAND etcdpp_sim --repairs --seeds 400 --verify-every 0 --bug ${bug} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")

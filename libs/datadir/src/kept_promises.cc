@@ -1,5 +1,7 @@
 #include "kept_promises.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include <etcdpp/repair/errc.h>
@@ -16,6 +18,14 @@ bool is_forced(const config::Config& config) {
 
 bool accepts_losses(const config::Config& config) {
   return is_forced(config) || config.unsafe_no_fsync;
+}
+
+/// Whether the log changes the members after the last entry that the database has applied.
+bool members_will_change(const Bootstrapped& boot) {
+  raft::MemoryStorage& log = *boot.raft_storage;
+  std::vector<raft::Entry> rest;
+  return log.entries(boot.applied->opened_index() + 1, log.last_index() + 1, raft::kNoLimit, rest) &&
+         std::ranges::any_of(rest, [](const raft::Entry& entry) { return entry.type != raft::EntryType::kNormal; });
 }
 
 base::Error behind_promises(const config::Config& config, const std::string& has, const std::string& had) {
@@ -62,7 +72,9 @@ base::Result<> record_promises(const BootstrapOptions& options, repair::Promises
   promises.segment = wal::parse_segment_name(boot.log->tail_name())->sequence;
   promises.wal_dir = config.wal_dir;
   if (is_forced(config) || config.force_skip_entry != 0) promises.log_has_history = false;
-  if (auto members = members_to_promise(boot.applied->membership, boot.member_id); members && !promises.floor)
+  // A database that is being refilled or replayed has older members than the promises.
+  const bool is_behind = promises.floor || (!promises.members.empty() && members_will_change(boot));
+  if (auto members = members_to_promise(boot.applied->membership, boot.member_id); members && !is_behind)
     promises.members = *std::move(members);
   ETCDPP_ASSIGN(boot.promises, repair::PromiseFile::open(options.env, config.effective_data_dir()));
   return boot.promises->write(std::move(promises));
