@@ -38,5 +38,5 @@ install(DIRECTORY "${generated}/gen/" DESTINATION "${messages}" FILES_MATCHING P
 
 set(package "${CMAKE_INSTALL_LIBDIR}/cmake/etcdpp")
 install(EXPORT etcdpp NAMESPACE etcdpp:: FILE etcdppTargets.cmake DESTINATION "${package}")
-write_basic_package_version_file("${CMAKE_BINARY_DIR}/etcdppConfigVersion.cmake" COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file("${CMAKE_BINARY_DIR}/etcdppConfigVersion.cmake" COMPATIBILITY SameMajorVersion)
 install(FILES cmake/etcdppConfig.cmake cmake/EtcdppLibraries.cmake "${CMAKE_BINARY_DIR}/etcdppConfigVersion.cmake" DESTINATION "${package}")

@@ -5,7 +5,7 @@ etcdpp_add_library(config
           src/etcd_service.cc src/idle_settings.cc src/source_address.cc src/renamed_file.cc src/write_advice.cc
   DEPS etcdpp::base
   PRIVATE_DEPS OpenSSL::Crypto PkgConfig::yaml ZLIB::ZLIB nlohmann_json::nlohmann_json)
-set_source_files_properties(src/help.cc PROPERTIES COMPILE_DEFINITIONS "ETCDPP_VERSION=\"${PROJECT_VERSION}\"")
+etcdpp_compile_alone(src/help.cc)
 
 etcdpp_add_test(config_test
   SOURCES src/config_test.cc src/flags_test.cc src/zap_logger_test.cc src/old_flags_test.cc src/rotating_file_test.cc

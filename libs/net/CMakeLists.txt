@@ -87,6 +87,7 @@ etcdpp_add_library(net
     src/dial/host_addresses.cc
     src/dial/connect_fault.cc
     src/tls/own_certificate.cc
+    src/library_versions.cc
   DEPS etcdpp::base
   PRIVATE_DEPS etcdpp::keys PkgConfig::nghttp2 OpenSSL::SSL OpenSSL::Crypto ZLIB::ZLIB resolv)
 if(ETCDPP_HAVE_NGHTTP2_RESET_RATE)

@@ -13,7 +13,7 @@ etcdpp_add_fuzz_target(http1_response SOURCE http1_response.cc LIBRARIES base ke
 etcdpp_add_fuzz_target(peer_streams SOURCE peer_streams.cc LIBRARIES base keys raft proto net transport)
 etcdpp_add_fuzz_target(kubernetes SOURCE kubernetes.cc LIBRARIES base raft proto kubernetes)
 etcdpp_add_fuzz_target(certificates SOURCE certificates.cc LIBRARIES base keys net DEPS etcdpp_test_support OpenSSL::Crypto MAX_SIZE 256)
-set_source_files_properties("${CMAKE_SOURCE_DIR}/libs/config/src/help.cc" PROPERTIES COMPILE_DEFINITIONS "ETCDPP_VERSION=\"${PROJECT_VERSION}\"")
+etcdpp_compile_alone("${CMAKE_SOURCE_DIR}/libs/config/src/help.cc")
 etcdpp_add_fuzz_target(config_file SOURCE config_file.cc LIBRARIES base config SEEDS tests/fuzz/config_file.yml)
 etcdpp_add_fuzz_target(tokens SOURCE tokens.cc LIBRARIES base keys config credentials MAX_SIZE 1024)
 etcdpp_add_fuzz_target(audit_line SOURCE audit_line.cc LIBRARIES base raft proto audit DEPS nlohmann_json::nlohmann_json)

@@ -49,8 +49,7 @@ target_include_directories(etcdpp_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(etcdpp_ctl
   PUBLIC etcdpp::client etcdpp::mvcc etcdpp::recovery etcdpp::datadir etcdpp::kubernetes
   PRIVATE etcdpp::console etcdpp::credentials etcdpp::inspect etcdpp::net etcdpp_options fmt::fmt
-    nlohmann_json::nlohmann_json)
-set_source_files_properties(utility_commands.cc PROPERTIES COMPILE_DEFINITIONS "ETCDPP_VERSION=\"${PROJECT_VERSION}\"")
+    nlohmann_json::nlohmann_json etcdpp_release)
 
 # Most of the time for a file goes into the headers of the messages, so the files of a folder are compiled as one.
 set_target_properties(etcdpp_ctl PROPERTIES UNITY_BUILD ${ETCDPP_UNITY} UNITY_BUILD_MODE GROUP)

@@ -4,6 +4,7 @@
 #include "cli/completion.h"
 #include "cli/globals.h"
 #include "command_tree.h"
+#include "release.h"
 #include "session/session.h"
 
 namespace etcdpp::ctl {
@@ -18,7 +19,7 @@ constexpr const char* kApiVersion = "3.7";
 Outcome<> run_version(Session& session) {
   session.io.out << (session.program == kFileProgram ? kFileProgram : kClientProgram) << " version: " << kEtcdVersion << "\nAPI version: " << kApiVersion << '\n';
   // Under the names of etcd's programs, scripts may compare the whole output.
-  if (session.program != kFileProgram && session.program != kClientProgram) session.io.out << "etcdppctl version: " << ETCDPP_VERSION << '\n';
+  if (session.program != kFileProgram && session.program != kClientProgram) session.io.out << "etcdppctl version: " << release() << '\n';
   return {};
 }
 

@@ -1,7 +1,7 @@
 etcdpp_add_tool(etcdppd
   SOURCES main.cc addresses.cc gateway_subcommand.cc grpc_proxy_settings.cc grpc_proxy_subcommand.cc subcommand.cc restart.cc
   DEPS etcdpp::server etcdpp::backend etcdpp::config etcdpp::proto etcdpp::api etcdpp::member_tls etcdpp::metrics
-       etcdpp::datadir etcdpp::net etcdpp::proxy etcdpp::relay)
+       etcdpp::datadir etcdpp::net etcdpp::proxy etcdpp::relay etcdpp_release)
 
 # The thread that answers a request is not the one that allocated its memory. glibc's malloc takes a third of a put's
 # time for that. Sanitizers have their own allocators.

@@ -26,6 +26,7 @@
 #include <etcdpp/server/server.h>
 #include <etcdpp/server/service_manager.h>
 
+#include "release.h"
 #include "restart.h"
 #include "subcommand.h"
 #ifdef ETCDPP_FAILPOINTS
@@ -125,7 +126,7 @@ int main(int argc, char** argv) {
   }
   sigaddset(&signals, Restart::signal_number());
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  const config::CommandLine command = config::parse_command_line(argv[0], arguments, environment(), base::posix_env());
+  const config::CommandLine command = config::parse_command_line(argv[0], arguments, environment(), base::posix_env(), release());
   if (base::StandardOutput output("etcdppd"); !output.write(command.out)) return output.exit_code(command.exit_code, 1);
   std::fputs(command.err.c_str(), stderr);
   if (!command.run && command.lines.empty()) return command.exit_code;

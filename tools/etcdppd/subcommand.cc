@@ -8,10 +8,15 @@
 #include <thread>
 #include <utility>
 
+#include <etcdpp/backend/lmdb_version.h>
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/standard_output.h>
 #include <etcdpp/base/url_passwords.h>
+#include <etcdpp/config/flags.h>
 #include <etcdpp/config/zap_logger.h>
+#include <etcdpp/net/library_versions.h>
+
+#include "release.h"
 
 namespace etcdpp::subcommands {
 namespace {
@@ -62,14 +67,23 @@ Ending serve(Process& process, const server::ServiceManager::Options& service, c
   return {.signal = signal};
 }
 
+Ending print_versions() {
+  base::StandardOutput output("etcdppd");
+  output.write(config::version_text(release()) + "OpenSSL: " + net::tls_library_version() +
+               "\nnghttp2: " + net::http2_library_version() + "\nLMDB: " + backend::lmdb_version() + "\n");
+  return {.exit_code = output.exit_code(0, 1)};
+}
+
 }  // namespace
 
 bool is_subcommand(std::span<const std::string> arguments) {
+  if (arguments.size() == 1 && arguments[0] == "version") return true;
   return !arguments.empty() && (arguments[0] == "gateway" || arguments[0] == "grpc-proxy");
 }
 
 Ending run_subcommand(std::span<const std::string> arguments, const server::ServiceManager::Options& service,
                       const sigset_t& signals) {
+  if (arguments[0] == "version") return print_versions();
   Subcommand command = arguments[0] == "gateway" ? gateway_subcommand() : grpc_proxy_subcommand();
   command.flags.push_back(kHelpFlag);
   config::Flags flags(command.flags);

@@ -1,5 +1,7 @@
 #include "environment.h"
 
+#include <etcdpp/backend/lmdb_version.h>
+
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -50,6 +52,12 @@ std::size_t this_thread_number() {
 }
 
 }  // namespace
+
+std::string lmdb_version() {
+  int major = 0, minor = 0, patch = 0;
+  mdb_version(&major, &minor, &patch);
+  return std::to_string(major) + "." + std::to_string(minor) + "." + std::to_string(patch);
+}
 
 base::Error engine_error(int code, std::string where) {
   if (is_out_of_space(code)) return base::Error(Errc::kNoSpace, where + ": " + mdb_strerror(code));

@@ -28,6 +28,8 @@ constexpr std::string_view kUsage =
     "    Start a server.\n\n"
     "  etcdppd --version\n"
     "    Show the version.\n\n"
+    "  etcdppd version\n"
+    "    Show the versions of OpenSSL, nghttp2 and LMDB too.\n\n"
     "  etcdppd -h | --help\n"
     "    Show the flags.\n\n"
     "  etcdppd --config-file\n"
@@ -51,8 +53,8 @@ bool has_prefix(std::string_view text, std::string_view prefix) { return text.su
 class Parser {
  public:
   Parser(std::string_view program, std::span<const std::string> arguments, std::span<const std::string> environment,
-         base::Env& files)
-      : program_(program), arguments_(arguments), environment_(environment), files_(files) {}
+         base::Env& files, std::string_view release)
+      : program_(program), arguments_(arguments), environment_(environment), files_(files), release_(release) {}
 
   CommandLine run() {
     if (read_arguments() && read_settings() && adopt_old()) finish();
@@ -116,7 +118,7 @@ class Parser {
     }
     if (i < arguments_.size()) return refused(quoted(arguments_[i]) + " is not a valid flag");
     if (show_version_) {
-      result_.out = version_text();
+      result_.out = version_text(release_);
       return false;
     }
     return true;
@@ -357,6 +359,7 @@ class Parser {
   const std::span<const std::string> arguments_;
   const std::span<const std::string> environment_;
   base::Env& files_;
+  const std::string_view release_;
   CommandLine result_;
   std::set<std::string> given_;
   std::vector<OldSetting> old_;
@@ -368,8 +371,8 @@ class Parser {
 }  // namespace
 
 CommandLine parse_command_line(std::string_view program, std::span<const std::string> arguments,
-                               std::span<const std::string> environment, base::Env& files) {
-  return Parser(program, arguments, environment, files).run();
+                               std::span<const std::string> environment, base::Env& files, std::string_view release) {
+  return Parser(program, arguments, environment, files, release).run();
 }
 
 base::Result<LogOptions> log_options(const Config& config) {

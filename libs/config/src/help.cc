@@ -6,10 +6,6 @@
 
 #include "flag_table.h"
 
-#ifndef ETCDPP_VERSION
-#define ETCDPP_VERSION "unknown"
-#endif
-
 namespace etcdpp::config {
 
 namespace {
@@ -48,7 +44,7 @@ std::string help_text() {
   return text;
 }
 
-std::string version_text() {
+std::string version_text(std::string_view release) {
   // Tools read the first line. The next three have etcd's names, and describe this build.
   std::string machine = "unknown";
   std::string system = "unknown";
@@ -60,7 +56,7 @@ std::string version_text() {
   if (machine == "aarch64") machine = "arm64";
   if (system == "Linux") system = "linux";
   return "etcd Version: " + std::string(kEtcdVersion) + "\n" +
-         "Git SHA: etcdpp-" ETCDPP_VERSION "\n"
+         "Git SHA: etcdpp-" + std::string(release) + "\n" +
          "Go Version: none (C++, g++ " __VERSION__ ")\n"
          "Go OS/Arch: " + system + "/" + machine + "\n";
 }

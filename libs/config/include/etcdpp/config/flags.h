@@ -40,16 +40,16 @@ struct CommandLine {
 /// `--config-file`. It then validates the result. Settings of etcd 3.5 and 3.6 are given to their successors.
 ///
 /// `arguments` are those after the name of the program; `program` appears in the log. The function reads only the
-/// configuration file, through `files`. It never throws, and never ends the process.
+/// configuration file, through `files`. It never throws, and never ends the process. `release` is for `--version`.
 CommandLine parse_command_line(std::string_view program, std::span<const std::string> arguments,
-                               std::span<const std::string> environment, base::Env& files);
+                               std::span<const std::string> environment, base::Env& files, std::string_view release = "unknown");
 
 /// Combines `--log-level`, `--log-format`, `--log-outputs` and the flags of the rotation.
 base::Result<LogOptions> log_options(const Config& config);
 
 /// The text for `--help`: every flag with its default, under etcd's headings.
 std::string help_text();
-/// The text for `--version`.
-std::string version_text();
+/// The text for `--version`. `release` is the version of etcdpp itself.
+std::string version_text(std::string_view release = "unknown");
 
 }  // namespace etcdpp::config
