@@ -20,7 +20,10 @@ foreach(program etcdppd etcdppctl waldump mvccdump)
   add_executable(static_${program} EXCLUDE_FROM_ALL $<TARGET_OBJECTS:${program}>)
   target_link_libraries(static_${program} PRIVATE etcdpp_static_start etcdpp_static_parts ${libraries})
   target_link_options(static_${program} PRIVATE -static-pie
-    "LINKER:--gc-sections,--strip-debug,-z,relro,-z,now,-z,pack-relative-relocs,-Map=${CMAKE_BINARY_DIR}/static/${program}.map")
+    "LINKER:--gc-sections,--strip-debug,-z,relro,-z,now,-Map=${CMAKE_BINARY_DIR}/static/${program}.map")
+  if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+    target_link_options(static_${program} PRIVATE LINKER:-z,pack-relative-relocs)
+  endif()
   set_target_properties(static_${program} PROPERTIES
     OUTPUT_NAME ${program} RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/static" SKIP_BUILD_RPATH ON
     CXX_LINKER_LAUNCHER "${CMAKE_CURRENT_SOURCE_DIR}/link_statically.py"

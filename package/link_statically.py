@@ -17,23 +17,31 @@ LEFT_OUT = {"libc", "libm", "libstdc++", "libgcc_s", "libfmt"}
 EXPECTED_WARNING = re.compile(r".*: in function `.*':\n.*Using '\w+' in statically linked applications requires .*\n")
 
 
-def with_dependencies(libraries: list[str]) -> list[str]:
-    loaded = subprocess.check_output(["ldd", *libraries], text=True)
-    return libraries + re.findall(r"^\s*(lib\S+) => ", loaded, re.M)
-
-
-def archive(compiler: str, name: str) -> str:
-    path = subprocess.check_output([compiler, f"-print-file-name={name}.a"], text=True).strip()
+def find(compiler: list[str], name: str) -> str:
+    path = subprocess.check_output([*compiler, f"-print-file-name={name}"], text=True).strip()
     if "/" not in path:
-        sys.exit(f"{name}.a is missing, so no static program can be linked; install the -dev package of {name}")
+        sys.exit(f"{name} is missing, so no static program can be linked; install the -dev package that has it")
     return path
+
+
+def with_dependencies(compiler: list[str], libraries: list[str]) -> list[str]:
+    """Unlike ldd, readelf also understands the libraries of other architectures."""
+    known, unread = list(libraries), libraries
+    while unread:
+        listed = subprocess.check_output(["readelf", "--dynamic", *unread], text=True)
+        needed = dict.fromkeys(re.findall(r"\(NEEDED\).*\[(lib.+)\]", listed))
+        new = [name for name in needed if name not in known]
+        known += new
+        unread = [find(compiler, name) for name in new]
+    return known
 
 
 def main(compiler: str, *arguments: str) -> int:
     shared = [word for word in arguments if SHARED.fullmatch(word)]
     static = [word for word in arguments if word.endswith(".a") or word.startswith("-l")]
-    names = dict.fromkeys(SHARED.sub(r"\1", library) for library in with_dependencies(shared))
-    archives = [*dict.fromkeys(static), *(archive(compiler, name) for name in names if name not in LEFT_OUT)]
+    searcher = [compiler, *(word for word in arguments if word.startswith(("--sysroot=", "-B")))]
+    names = dict.fromkeys(SHARED.sub(r"\1", library) for library in with_dependencies(searcher, shared))
+    archives = [*dict.fromkeys(static), *(find(searcher, f"{name}.a") for name in names if name not in LEFT_OUT)]
     others = [word for word in arguments if word not in shared + static]
     command = [compiler, *others, "-Wl,--start-group", *archives, "-Wl,--end-group"]
     done = subprocess.run(command, stderr=subprocess.PIPE, text=True, check=False)

@@ -1,9 +1,7 @@
 """Makes the man page of a program from its --help, so that the two cannot differ."""
 
 import re
-import subprocess
-from collections.abc import Iterator
-from pathlib import Path
+from collections.abc import Callable, Iterator
 
 PURPOSES = {
     "etcdppd": "key-value store that replaces etcd",
@@ -12,13 +10,6 @@ PURPOSES = {
     "mvccdump": "show, check and salvage a database of etcdpp or etcd",
 }
 COMMAND_LIST = re.compile(r"^(?:\S.* [Cc]ommands:?|Subcommands:)\n((?:  .*\n)+)", re.M)
-
-
-def output_of(program: Path, *words: str) -> str:
-    """The server writes its usage to standard error, and its flags to standard output."""
-    command = [program.name, *words]
-    done = subprocess.run(command, executable=program, capture_output=True, env={}, text=True, check=True)
-    return done.stderr + done.stdout
 
 
 def escaped(text: str) -> str:
@@ -48,25 +39,26 @@ def paragraphs(text: str) -> Iterator[str]:
         in_sentence = depth == 0 and len(words) > 100 and not words.endswith(".")
 
 
-def commands(program: Path, text: str, *words: str) -> Iterator[str]:
+def commands(output_of: Callable[..., str], text: str, *words: str) -> Iterator[str]:
     """The help of each command that `text` lists, and of those below them."""
     for name in re.findall(r"^  ([a-z][\w-]*)", "".join(COMMAND_LIST.findall(text)), re.M):
         if name in ("help", "options"):
             continue
-        inner = output_of(program, *words, name, "--help")
+        inner = output_of(*words, name, "--help")
         yield f'.SS "{escaped(" ".join((*words, name)))}"'
         # The hints and examples at the end are those of the whole program.
         yield from paragraphs(re.split(r'^(?:Use "|PATH is )', inner, flags=re.M)[0])
-        yield from commands(program, inner, *words, name)
+        yield from commands(output_of, inner, *words, name)
 
 
-def page(program: Path) -> str:
-    name, text = program.name, output_of(program, "--help")
+def page(name: str, output_of: Callable[..., str]) -> str:
+    """`output_of` runs the program with its arguments."""
+    text = output_of("--help")
     lines = [f'.TH {name.upper()} 1 "" etcdpp "etcdpp manual"', ".ad l", ".nh"]
     lines += [".SH NAME", rf"{name} \- {PURPOSES[name]}", ".SH DESCRIPTION", *paragraphs(text)]
     if name == "etcdppctl":
-        lines += [".SH OPTIONS", *paragraphs(output_of(program, "options"))]
-    if described := list(commands(program, text)):
+        lines += [".SH OPTIONS", *paragraphs(output_of("options"))]
+    if described := list(commands(output_of, text)):
         lines += [".SH COMMANDS", *described]
     lines += ['.SH "SEE ALSO"', *(f".BR {other} (1)," for other in PURPOSES if other != name)]
     lines.append("and the manual in /usr/share/doc/etcdpp/docs, or in the folder docs of the tarball.")

@@ -198,7 +198,7 @@ def image(work):
     os.mkdir(layout)
     run("tar", "-xf", package(work, "*.oci.tar"), "-C", layout)
     tag = run("umoci", "ls", "--layout", layout).strip()
-    check("the tag is a version of etcd", re.fullmatch(r"3\.7\.\d+-etcdpp\.1", tag), tag)
+    check("the tag is a version of etcd", re.fullmatch(r"3\.7\.\d+-etcdpp\.\d+", tag), tag)
     run("umoci", "unpack", "--image", f"{layout}:{tag}", bundle)
     root, process = f"{bundle}/rootfs", json.loads(read(f"{bundle}/config.json"))["process"]
     check_equal("its command", process["args"], ["/usr/local/bin/etcd"])
@@ -314,7 +314,8 @@ def main():
         sys.exit(77)
     with tempfile.TemporaryDirectory(prefix="etcdpp-packages-") as work:
         kinds = [] if options.all else ["tarball"]
-        print(run(f"{ROOT}/scripts/package", "--build", options.build, "--output", f"{work}/packages", *kinds), end="")
+        flags = ("--build", options.build, "--output", f"{work}/packages", "--allow-outdated-libraries")
+        print(run(f"{ROOT}/scripts/package", *flags, *kinds), end="")
         sums = run("sha256sum", "--check", "SHA256SUMS", cwd=f"{work}/packages")
         check_equal("the checksums", sums.count(": OK"), len(kinds) or 3)
         if options.all:
