@@ -6,6 +6,9 @@
 
 #if defined(__x86_64__)
 #include <immintrin.h>
+#elif defined(__AARCH64EL__)
+#include <arm_acle.h>
+#include <sys/auxv.h>
 #endif
 
 namespace etcdpp::base {
@@ -28,6 +31,12 @@ constexpr Tables make_tables() {
 }
 constexpr Tables kTables = make_tables();
 
+[[maybe_unused]] std::uint64_t word_at(const char* p) {
+  std::uint64_t word;
+  std::memcpy(&word, p, 8);
+  return word;
+}
+
 #if defined(__x86_64__)
 constexpr std::size_t kMostLaneWords = 128;
 // Below this joining the lanes costs more than they save.
@@ -46,12 +55,6 @@ constexpr Shifts make_shifts() {
   return shifts;
 }
 constexpr Shifts kShifts = make_shifts();
-
-std::uint64_t word_at(const char* p) {
-  std::uint64_t word;
-  std::memcpy(&word, p, 8);
-  return word;
-}
 
 __attribute__((target("sse4.2"))) std::uint64_t crc32c_tail(std::uint64_t c, const char* p, std::size_t n) {
   for (; n >= 8; n -= 8, p += 8) c = __builtin_ia32_crc32di(c, word_at(p));
@@ -89,6 +92,15 @@ std::uint32_t crc32c_by_instruction(std::uint32_t crc, std::string_view bytes, b
   if (lanes && n >= 3 * 8 * kLeastLaneWords) c = crc32c_lanes(c, p, n);
   return ~static_cast<std::uint32_t>(crc32c_tail(c, p, n));
 }
+#elif defined(__AARCH64EL__)
+__attribute__((target("+crc"))) std::uint32_t crc32c_by_instruction(std::uint32_t crc, std::string_view bytes) {
+  const char* p = bytes.data();
+  std::size_t n = bytes.size();
+  std::uint32_t c = ~crc;
+  for (; n >= 8; n -= 8, p += 8) c = __crc32cd(c, word_at(p));
+  for (; n > 0; --n, ++p) c = __crc32cb(c, static_cast<std::uint8_t>(*p));
+  return ~c;
+}
 #endif
 
 }  // namespace
@@ -111,6 +123,9 @@ std::uint32_t crc32c(std::uint32_t crc, std::string_view bytes) {
   static const bool has_instruction = __builtin_cpu_supports("sse4.2");
   static const bool has_lanes = has_instruction && __builtin_cpu_supports("pclmul");
   if (has_instruction) return crc32c_by_instruction(crc, bytes, has_lanes);
+#elif defined(__AARCH64EL__)
+  static const bool has_instruction = (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
+  if (has_instruction) return crc32c_by_instruction(crc, bytes);
 #endif
   return crc32c_portable(crc, bytes);
 }
