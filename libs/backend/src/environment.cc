@@ -1,7 +1,5 @@
 #include "environment.h"
 
-#include <etcdpp/backend/lmdb_version.h>
-
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -9,10 +7,14 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <cstring>
 
+#include <etcdpp/backend/lmdb_version.h>
 #include <etcdpp/base/assert.h>
+#include <etcdpp/base/env.h>
 #include <etcdpp/base/no_space.h>
 
+#include "page_view.h"
 #include "row_format.h"
 
 namespace etcdpp::backend {
@@ -24,6 +26,8 @@ constexpr std::uint64_t kSmallestMap = 1u << 20;
 bool is_out_of_space(int code) {
   return code == MDB_MAP_FULL || base::is_no_space(std::error_code(code, std::generic_category()));
 }
+
+std::uint64_t kernel_page_size() { return static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)); }
 
 bool larger_than_memory(const std::string& path) {
   struct stat st;
@@ -69,6 +73,28 @@ base::Error engine_error(int code, std::string where) {
   return base::Error(Errc::kEngine, where + ": " + mdb_strerror(code));
 }
 
+base::Result<> begin_lmdb_file(const std::string& path, std::uint64_t page_size, std::uint64_t map_size) {
+  ETCDPP_ASSIGN(const auto file, base::posix_env().open(path, base::OpenMode::kCreate));
+  ETCDPP_ASSIGN(const std::uint64_t size, file->size());
+  if (size > 0) return {};
+  constexpr std::size_t kTrees = kPageHead + 24, kRoot = kTreeRecordSize - 8;
+  std::string pages(2 * page_size, '\0');
+  for (std::uint64_t number = 0; number < 2; ++number) {
+    const auto put = [&](std::size_t at, auto value) { std::memcpy(&pages[number * page_size + at], &value, sizeof value); };
+    put(0, number);
+    put(10, kMetaPage);
+    put(kPageHead, kMagic);
+    put(kPageHead + 4, kVersion);
+    put(kPageHead + 16, map_size);
+    put(kTrees, static_cast<std::uint32_t>(page_size));
+    put(kTrees + 4, std::uint16_t{kIntegerKey | kStandsAlone});
+    put(kTrees + kRoot, kNoPage);
+    put(kTrees + kTreeRecordSize + kRoot, kNoPage);
+    put(kTrees + 2 * kTreeRecordSize, std::uint64_t{1});  // the last page
+  }
+  return file->write_at(0, pages);
+}
+
 base::Error Environment::error(int code, const char* operation) const { return engine_error(code, path_ + ": " + operation); }
 
 base::Result<std::unique_ptr<Environment>> Environment::open(const std::string& path, std::uint64_t map_size,
@@ -79,6 +105,11 @@ base::Result<std::unique_ptr<Environment>> Environment::open(const std::string& 
   unsigned flags = MDB_NOSUBDIR | MDB_NOTLS;
   if (larger_than_memory(path)) flags |= MDB_NORDAHEAD;
   if (const int rc = allocate_lock_file(path, max_readers); rc != 0) return engine_error(rc, path + "-lock");
+  // LMDB would take the kernel's page size. The parts of large rows and the salvage are made for the usual one.
+  if (create && kernel_page_size() != kUsualPageSize) {
+    const base::Result<> begun = begin_lmdb_file(path, kUsualPageSize, map_size);
+    if (!begun) return base::is_no_space(begun.error().code) ? engine_error(ENOSPC, path) : begun.error();
+  }
   for (;; map_size /= 2) {
     MDB_env* env = nullptr;
     if (const int rc = mdb_env_create(&env); rc != 0) return engine_error(rc, path + ": mdb_env_create");
@@ -133,15 +164,21 @@ void Environment::set_path(std::string path) {
 base::Result<> Environment::find_map() {
   ETCDPP_ASSIGN(Reader * reader, acquire());
   MDB_val key = as_val(own_key::kFormatVersion);
-  MDB_val stored;
+  MDB_val name = as_val("own");
+  MDB_val stored, tree;
   MDB_envinfo info;
   MDB_stat stat;
   int rc = mdb_env_info(env_, &info);
   if (rc == 0) rc = mdb_env_stat(env_, &stat);
   if (rc == 0) rc = mdb_get(reader->transaction, own_tree_, &key, &stored);
+  if (rc == 0) rc = mdb_get(reader->transaction, kMainTree, &name, &tree);
   if (rc == 0) {
     const auto at = reinterpret_cast<std::uintptr_t>(stored.mv_data);
-    const char* page = static_cast<const char*>(stored.mv_data) - at % stat.ms_psize;
+    const std::uint64_t step = std::min<std::uint64_t>(stat.ms_psize, kernel_page_size());
+    const char* page = static_cast<const char*>(stored.mv_data) - at % step;
+    // The map is aligned only to the kernel's pages, so a larger page may begin earlier. This tree fits into one of those.
+    const std::uint64_t root = tree_root(static_cast<const char*>(tree.mv_data));
+    for (std::uint64_t back = step; back < stat.ms_psize && base::get_le64(page) != root; back += step) page -= step;
     map_ = std::make_unique<MappedFile>(path_, page - base::get_le64(page) * stat.ms_psize, info.me_mapsize, stat.ms_psize);
   }
   release(reader);

@@ -18,8 +18,9 @@ namespace {
 /// A new file, in which each commit is followed by the checks of a start.
 class CheckedFile {
  public:
-  CheckedFile() {
-    auto opened = Environment::open(path_, 1U << 28, 8, true, nullptr);
+  explicit CheckedFile(std::uint64_t page_size = 0, std::uint64_t map_size = 1U << 28) {
+    if (page_size != 0) REQUIRE(begin_lmdb_file(path_, page_size, map_size));
+    auto opened = Environment::open(path_, map_size, 8, true, nullptr);
     REQUIRE(opened);
     environment_ = std::move(*opened);
     REQUIRE(mdb_env_set_flags(environment_->handle(), MDB_NOSYNC, 1) == 0);
@@ -58,6 +59,7 @@ class CheckedFile {
   }
 
   std::uint64_t page_size() const { return environment_->map().page_size(); }
+  const char* page(std::uint64_t number) const { return environment_->map().page(number); }
 
  private:
   TestDirectory directory_;
@@ -66,6 +68,22 @@ class CheckedFile {
 };
 
 }  // namespace
+
+TEST_CASE("healthy pages: a new file has pages of 4 KiB on every kernel") {
+  CHECK(CheckedFile().page_size() == 4096);
+}
+
+TEST_CASE("healthy pages: a file works with pages of any size, wherever it is mapped") {
+  for (const std::uint64_t page_size : {4096, 16384, 32768}) {
+    // Small maps of different sizes get addresses of different alignment.
+    for (std::uint64_t more = 0; more < 32768; more += 4096) {
+      CheckedFile file(page_size, (1U << 20) + more);
+      REQUIRE(file.page_size() == page_size);
+      REQUIRE(base::get_le64(file.page(1)) == 1);
+      file.commit([](WriteTransaction& rows) { return rows.put(Bucket::kMembers, "a", std::string(50'000, 'v')); });
+    }
+  }
+}
 
 TEST_CASE("healthy pages: a value that was shortened within its transaction keeps its pages") {
   CheckedFile file;

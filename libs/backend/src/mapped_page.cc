@@ -6,13 +6,6 @@
 
 namespace etcdpp::backend {
 
-namespace {
-
-// LMDB's handle for the tree that contains the records of the others.
-constexpr MDB_dbi kMainTree = 1;
-
-}  // namespace
-
 base::Error damaged_page(const Environment& environment, std::uint64_t number, const char* what) {
   return base::Error(Errc::kCorrupt, environment.path() + ": page " + std::to_string(number) + " " + what);
 }

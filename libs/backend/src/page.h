@@ -19,6 +19,11 @@ inline constexpr std::uint32_t kVersion = 1;
 inline constexpr std::size_t kMetaSize = 24 + 2 * kTreeRecordSize + 16;
 inline constexpr std::uint64_t kSmallestPage = 512;
 inline constexpr std::uint64_t kLargestPage = 32768;
+// New files have pages of this size on every kernel.
+inline constexpr std::uint64_t kUsualPageSize = 4096;
+
+// LMDB's handle for the tree that contains the records of the others.
+inline constexpr unsigned kMainTree = 1;
 
 inline constexpr std::uint16_t kBranchPage = 0x01;
 inline constexpr std::uint16_t kLeafPage = 0x02;

@@ -18,7 +18,6 @@ namespace etcdpp::backend {
 
 namespace {
 
-constexpr std::uint64_t kUsualPageSize = 4096;
 constexpr std::uint64_t kLargestValue = std::uint64_t{512} << 20;
 constexpr const char* kBrokenMeta = "is a damaged meta page, so the newest commit may be lost";
 constexpr const char* kTrees[] = {"key", "own", "small"};
