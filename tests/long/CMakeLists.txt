@@ -32,7 +32,10 @@ etcdpp_add_long_test(released_programs_in_one_build 6 "tests/install/released/ru
 etcdpp_add_long_test(packages 4 [[tests/e2e/run packages --all]])
 etcdpp_add_long_test(packaged_put 1 [[bench/packaged --build $BIN/..]])
 etcdpp_add_long_test(conda 12 [[tests/toolchains/run conda]])
-etcdpp_add_long_test(arm64 10 [[tests/toolchains/run arm64]])
+etcdpp_add_long_test(arm64 20 [[tests/toolchains/run arm64]])
+etcdpp_add_long_test(valid_packages 2 [[tests/e2e/run packages --validate]])
+etcdpp_add_long_test(reproducible 15 [[tests/toolchains/reproducible]])
+etcdpp_add_long_test(reproducible_arm64 15 [[tests/toolchains/reproducible --arch arm64]])
 
 # Clusters of real processes
 etcdpp_add_long_test(rolling_upgrade 12 [[tests/long/with_release 065711e tests/e2e/run rolling_upgrade]])

@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
 """Makes the packages of the build that has the given programs, and uses them as on other machines.
 
-By default it tries the tarball in two roots that have nothing else. --all needs root, debootstrap and some minutes. It
-adds a Debian with another glibc, the Debian package, the image, and `cmake --install` from a clone of the last commit.
+By default it checks the refusal of outdated libraries and what the packages say about themselves, and tries the tarball
+in two roots that have nothing else. --validate adds lintian and the validator of SPDX, from PyPI.
+
+--all needs root, debootstrap and some minutes. It adds a Debian with another glibc, the Debian package, the image, and
+`cmake --install` from a clone of the last commit.
 """
 
 import argparse
@@ -21,8 +24,9 @@ import threading
 import urllib.request
 from pathlib import Path
 
+import package_metadata
 from certificates import LOOPBACK, Authority
-from installed import ROOT, in_root, session, session_on_this_machine
+from installed import ROOT, in_root, run, session, session_on_this_machine, tls_flags
 from member import check, check_equal, end, read
 
 PROGRAMS = ("etcdppd", "etcdppctl", "waldump", "mvccdump")
@@ -37,13 +41,6 @@ legacy = legacy
 [legacy]
 activate = 1
 """
-
-
-def run(*command, **options):
-    done = subprocess.run(command, capture_output=True, text=True, **options)
-    if done.returncode != 0:
-        sys.exit(f"{' '.join(map(str, command))} failed:\n{done.stdout[-3000:]}{done.stderr[-3000:]}")
-    return done.stdout
 
 
 def write(root, name, text):
@@ -61,6 +58,50 @@ def package(work, pattern):
 def unpack_tarball(work, root):
     os.makedirs(f"{root}/opt", exist_ok=True)
     run("tar", "-xf", package(work, "*.tar.gz"), "--strip-components=1", "-C", f"{root}/opt")
+
+
+def apt_that_offers(work: str, suites: dict[str, str]) -> dict[str, str]:
+    """The variables for an apt whose only source is a folder, with one version of OpenSSL in each suite."""
+    apt, architecture = f"{work}/apt", run("dpkg", "--print-architecture").strip()
+    for suite, version in suites.items():
+        entry = f"Package: libssl-dev\nVersion: {version}\nArchitecture: {architecture}\nFilename: none\nSize: 1\n"
+        write(apt, f"/dists/{suite}/main/binary-{architecture}/Packages", entry)
+    write(apt, "/sources.list", "".join(f"deb [trusted=yes] file:{apt} {suite} main\n" for suite in suites))
+    write(apt, "/settings", f'Dir::Etc "{apt}";\nAPT::Sandbox::User "root";\n')
+    return os.environ | {"APT_CONFIG": f"{apt}/settings"}
+
+
+def make_packages(work: str, build: str) -> None:
+    command = [f"{ROOT}/scripts/package", "--build", build, "--output", f"{work}/packages", "--rebuild=2"]
+    present = run("dpkg-query", "--show", "--showformat=${Version}", "libssl-dev")
+    for suites, words in (
+        ({"bookworm-security": f"{present}+1"}, "apt-get install libssl-dev\n"),
+        ({"bookworm": present}, "no list of security updates"),
+    ):
+        done = subprocess.run(command, env=apt_that_offers(work, suites), capture_output=True, text=True)
+        check(f"the refusal says {words!r}", done.returncode == 1 and words in done.stderr, done.stdout + done.stderr)
+        check("and leaves no package", not glob.glob(f"{work}/packages/*"))
+    # Other updates are no reason to refuse.
+    print(run(*command, env=apt_that_offers(work, {"bookworm": f"{present}+1", "bookworm-security": present})), end="")
+    check_equal("the checksums", run("sha256sum", "--check", "SHA256SUMS", cwd=f"{work}/packages").count(": OK"), 3)
+
+
+def metadata(work: str, validate: bool) -> None:
+    unpack_tarball(work, f"{work}/tarball")
+    tree, deb = Path(work, "tarball/opt"), Path(package(work, "*.deb"))
+    versions = run(tree / "etcdppd", "version")
+    package_metadata.check_bill(tree, versions)
+    (release,) = re.findall(r"Git SHA: etcdpp-(.*)", versions)
+    check_equal("the version for apt", run("dpkg-deb", "--field", deb, "Version"), f"{release}+b2\n")
+    run("dpkg-deb", "--extract", deb, f"{work}/deb")
+    package_metadata.check_confinement(Path(work, "deb/usr/lib/systemd/system"))
+    name = package_metadata.check_image(Path(package(work, "*.oci.tar")), run("dpkg", "--print-architecture").split())
+    check("the name of the image", re.fullmatch(r"localhost/etcdpp/etcd:3\.7\.\d+-etcdpp\.\d+\.2", name), name)
+    bills = sorted(Path(work).rglob(package_metadata.BILL))
+    check_equal("each package has a bill of materials", len(bills), 3)
+    if validate:
+        package_metadata.validate_bills(Path(work), bills)
+        package_metadata.lintian(deb)
 
 
 def in_empty_root(work):
@@ -101,14 +142,6 @@ def answer_names():
             server.sendto(query[:2] + head + question + b"".join(rows), client)
 
     threading.Thread(target=answer, daemon=True).start()
-
-
-def tls_flags(server, peer, authority):
-    flags = []
-    for side, stem in (("", server), ("peer-", peer)):
-        flags += [f"--{side}cert-file={stem}.pem", f"--{side}key-file={stem}-key.pem"]
-        flags += [f"--{side}client-cert-auth=true", f"--{side}trusted-ca-file={authority}"]
-    return flags
 
 
 def with_tls_and_names(work, root, sources):
@@ -198,7 +231,7 @@ def image(work):
     os.mkdir(layout)
     run("tar", "-xf", package(work, "*.oci.tar"), "-C", layout)
     tag = run("umoci", "ls", "--layout", layout).strip()
-    check("the tag is a version of etcd", re.fullmatch(r"3\.7\.\d+-etcdpp\.\d+", tag), tag)
+    check("the tag is a version of etcd", re.fullmatch(r"3\.7\.\d+-etcdpp\.\d+\.2", tag), tag)
     run("umoci", "unpack", "--image", f"{layout}:{tag}", bundle)
     root, process = f"{bundle}/rootfs", json.loads(read(f"{bundle}/config.json"))["process"]
     check_equal("its command", process["args"], ["/usr/local/bin/etcd"])
@@ -291,6 +324,8 @@ def obstacle(options, isolated):
         return "this needs `unshare` and `ip`, and root or user namespaces"
     if options.all and (os.geteuid() != 0 or not shutil.which("debootstrap")):
         return "--all needs root and debootstrap"
+    if options.validate and not shutil.which("lintian"):
+        return "--validate needs lintian"
     return None
 
 
@@ -299,6 +334,7 @@ def main():
     parser.add_argument("etcdppctl")
     parser.add_argument("etcdppd")
     parser.add_argument("--all", action="store_true")
+    parser.add_argument("--validate", action="store_true")
     parser.add_argument("--debian", metavar="FOLDER", help="keeps the result of debootstrap there, for the next run")
     parser.add_argument("--no-clone", action="store_true", help="leaves out the build from a clone")
     parser.add_argument("--inside", help=argparse.SUPPRESS)
@@ -313,11 +349,8 @@ def main():
         print(f"SKIPPED: {why}")
         sys.exit(77)
     with tempfile.TemporaryDirectory(prefix="etcdpp-packages-") as work:
-        kinds = [] if options.all else ["tarball"]
-        flags = ("--build", options.build, "--output", f"{work}/packages", "--allow-outdated-libraries")
-        print(run(f"{ROOT}/scripts/package", *flags, *kinds), end="")
-        sums = run("sha256sum", "--check", "SHA256SUMS", cwd=f"{work}/packages")
-        check_equal("the checksums", sums.count(": OK"), len(kinds) or 3)
+        step(make_packages, work, options.build)
+        step(metadata, work, options.validate)
         if options.all:
             step(bootstrap, work, options.debian)
         done = subprocess.run([*isolated, sys.executable, *sys.argv, "--inside", work])

@@ -1,6 +1,6 @@
 """The first session of README.md with programs that run somewhere else: in another root, or in an emulator.
 
-usage: installed.py <folder of the programs> [<emulator> <argument>...]
+usage: installed.py <folder of the programs>
 """
 
 import contextlib
@@ -13,10 +13,26 @@ import tempfile
 from dataclasses import dataclass, field
 
 import readme
+from certificates import LOOPBACK, Authority
 from member import ENV, START_SECONDS, check, end, free_port, read, wait_until
 
 ROOT = os.path.normpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", ".."))
 READY = "ready to serve client requests"
+
+
+def run(*command, **options):
+    done = subprocess.run(command, capture_output=True, text=True, **options)
+    if done.returncode != 0:
+        sys.exit(f"{' '.join(map(str, command))} failed:\n{done.stdout[-3000:]}{done.stderr[-3000:]}")
+    return done.stdout
+
+
+def tls_flags(server, peer, authority):
+    flags = []
+    for side, stem in (("", server), ("peer-", peer)):
+        flags += [f"--{side}cert-file={stem}.pem", f"--{side}key-file={stem}-key.pem"]
+        flags += [f"--{side}client-cert-auth=true", f"--{side}trusted-ca-file={authority}"]
+    return flags
 
 
 @dataclass
@@ -81,16 +97,23 @@ def session(place, server, data, ctl="etcdppctl", while_serving=lambda process: 
     place.says("", "mvccdump", "verify", data)
 
 
-def session_on_this_machine(folder, prefix=()):
-    client, peer = (f"http://127.0.0.1:{free_port()}" for _ in range(2))
-    place = Place(list(prefix), folder, {"ETCDCTL_ENDPOINTS": client, "ETCDCTL_COMMAND_TIMEOUT": "60s"})
+def session_on_this_machine(folder, tls=False):
+    client, peer = (f"{'https' if tls else 'http'}://127.0.0.1:{free_port()}" for _ in range(2))
+    place = Place([], folder, {"ETCDCTL_ENDPOINTS": client, "ETCDCTL_COMMAND_TIMEOUT": "60s"})
+    place.variables["ETCDCTL_DIAL_TIMEOUT"] = "20s"
     with tempfile.TemporaryDirectory() as work:
         flags = [f"--data-dir={work}/data", f"--initial-cluster=default={peer}"]
         flags += [f"--{flag}-client-urls={client}" for flag in ("listen", "advertise")]
         flags += [f"--{flag}-peer-urls={peer}" for flag in ("listen", "initial-advertise")]
+        if tls:
+            authority = Authority(work, "ca")
+            authority.issue("member", hosts=LOOPBACK)
+            flags += tls_flags(f"{work}/member", f"{work}/member", authority.cert)
+            files = {"CACERT": authority.cert, "CERT": f"{work}/member.pem", "KEY": f"{work}/member-key.pem"}
+            place.variables |= {f"ETCDCTL_{name}": path for name, path in files.items()}
         session(place, ["etcdppd", *flags], f"{work}/data")
 
 
 if __name__ == "__main__":
-    session_on_this_machine(sys.argv[1], sys.argv[2:])
+    session_on_this_machine(sys.argv[1])
     end()

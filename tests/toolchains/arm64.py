@@ -1,0 +1,151 @@
+"""Makes the packages for arm64, and runs their programs in qemu-user, with pages of 4 and 64 KiB.
+
+usage: tests/toolchains/run arm64
+
+BIN names the folder of this machine's programs. The emulator reports the page size to a program and aligns its maps
+to it. The kernel's page cache and the order of memory accesses remain those of this machine.
+"""
+
+import json
+import os
+import shlex
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+import package_metadata
+from installed import ROOT, run, session_on_this_machine
+from member import Member, check, check_equal, end, wait_until
+from members import Members
+
+NATIVE = Path(os.environ.get("BIN", f"{ROOT}/build/release/bin")).resolve()
+BUILD, SYSROOT = Path(ROOT, "build/packaged-arm64"), Path(ROOT, "build/sysroot-arm64")
+PAGE_SIZES = (4096, 65536)
+UNIT_TESTS = ("base/base_test", "wal/wal_test", "backend/backend_test", "mvcc/mvcc_test", "mvcc/watch_test")
+VALUE_SIZES = (10, 2500, 4000, 70_000, 1_000_000)
+
+
+def emulator(page_size: int) -> list[str]:
+    """qemu keeps a record of each mapped page. The limit of addresses makes LMDB's map, and so that work, smaller."""
+    return ["prlimit", f"--as={28 << 30}", "qemu-aarch64", "-p", str(page_size)]
+
+
+def make_packages(work: Path) -> Path:
+    command = [f"{ROOT}/scripts/package", "--allow-outdated-libraries", "--output", work]
+    subprocess.run([*command, "--arch=arm64"], check=True)
+    subprocess.run([*command, "--build", NATIVE.parent, "image"], check=True)
+    run("tar", "-xf", *work.glob("*.tar.gz"), "-C", work)
+    (tree,) = work.glob("*-linux-arm64")
+    package_metadata.check_bill(tree, run("qemu-aarch64", tree / "etcdppd", "version"))
+    package_metadata.check_image(*work.glob("*-linux.oci.tar"), ["amd64", "arm64"])
+    check_equal("the Debian package", run("dpkg-deb", "--field", *work.glob("*.deb"), "Architecture"), "arm64\n")
+    return tree
+
+
+def emulated(tree: Path, page_size: int) -> Path:
+    """A folder of scripts that start the programs in the emulator."""
+    facts = run(*emulator(page_size), SYSROOT / "lib/ld-linux-aarch64.so.1", "--list-diagnostics")
+    check("programs see that page size", f"dl_pagesize={page_size:#x}\n" in facts)
+    folder = tree.parent / f"arm64-{page_size}"
+    folder.mkdir()
+    for name in ("etcdppd", "etcdppctl", "waldump", "mvccdump"):
+        (folder / name).write_text(f'#!/bin/sh\nexec {shlex.join([*emulator(page_size), str(tree / name)])} "$@"\n')
+        (folder / name).chmod(0o755)
+    return folder
+
+
+def put_values(member: Member, prefix: str) -> dict[str, str]:
+    values = {f"{prefix}/{size}": os.urandom(size // 2).hex() for size in VALUE_SIZES}
+    for key, value in values.items():
+        check_equal(f"put {key}", member.ctl("--command-timeout=60s", "put", key, stdin=value.encode()), (0, "OK\n"))
+    return values
+
+
+def check_values(member: Member, values: dict[str, str]) -> None:
+    _, said = member.ctl("--command-timeout=60s", "get", "--prefix", "")
+    check("all values are there", said == "".join(f"{key}\n{values[key]}\n" for key in sorted(values)), said[:300])
+
+
+class MixedCluster(Members):
+    """Only m1 runs the given server."""
+
+    def __init__(self, server: Path) -> None:
+        self.first_server = server
+        super().__init__(NATIVE / "etcdppctl", None, flags={"--election-timeout": 5000})
+
+    def start(self, name: str, flags: dict[str, str], peer_port: int) -> Member:
+        self.server = self.first_server if name == "m1" else NATIVE / "etcdppd"
+        return super().start(name, flags, peer_port)
+
+    def agrees(self) -> bool:
+        code, said, _ = self.run(self.ctl, "endpoint", "hashkv", "-w", "json")
+        return code == 0 and len({entry["HashKV"]["hash"] for entry in json.loads(said)}) == 1
+
+
+def mixed_cluster(programs: Path) -> None:
+    with MixedCluster(programs / "etcdppd") as cluster:
+        values = {}
+        for leader in [status["header"]["member_id"] for status in cluster.status()]:
+            cluster.run(cluster.ctl, "move-leader", f"{leader:x}")
+            wait_until("each member leads once", lambda wanted=leader: cluster.leader() == wanted)
+            for name, member in cluster.all.items():
+                values |= put_values(member, f"{leader}/{name}")
+        check_equal("the number of values", len(values), 9 * len(VALUE_SIZES))
+        for member in cluster.all.values():
+            check_values(member, values)
+        wait_until("the hashes are equal", cluster.agrees)
+
+
+def move_directory(data: Path, route: list[Path]) -> None:
+    """Each server reads what the others wrote, writes the database anew, and is killed. No repair may hide a fault."""
+    values = {}
+    for number, programs in enumerate(route):
+        member = Member(NATIVE / "etcdppctl", programs / "etcdppd", data, {"--self-repair": "off"}).must_be_ready()
+        try:
+            check_values(member, values)
+            values |= put_values(member, f"{number}/database")
+            check_equal("defrag", member.ctl("--command-timeout=60s", "defrag")[0], 0)
+            values |= put_values(member, f"{number}/log")
+        finally:
+            member.end(kill=True)
+        run(programs / "mvccdump", "verify", data)
+
+
+def checksums_in_hardware(tree: Path, data: Path) -> None:
+    """The emulator can list the instructions that a program reaches."""
+    trace = tree.parent / "trace"
+    run("qemu-aarch64", "-d", "op", "-D", trace, tree / "waldump", "--verify", data)
+    check("waldump uses the instruction for CRC-32C", "call crc32c_64" in trace.read_text())
+
+
+def unit_tests() -> None:
+    subprocess.run(["cmake", "--build", BUILD, "--target", *map(os.path.basename, UNIT_TESTS)], check=True)
+    for page_size in PAGE_SIZES:
+        for test in UNIT_TESTS:
+            print(f"{test} with pages of {page_size} bytes", flush=True)
+            command = [*emulator(page_size), "-L", SYSROOT, BUILD / "libs" / test, "--no-intro"]
+            check_equal(test, subprocess.call(command, cwd=ROOT, timeout=1800), 0)
+
+
+def main() -> None:
+    if os.uname().machine != "x86_64":
+        print("SKIPPED: this test needs the programs of an amd64 machine")
+        sys.exit(77)
+    with tempfile.TemporaryDirectory(prefix="etcdpp-arm64-") as folder:
+        work = Path(folder)
+        tree = make_packages(work)
+        small, large = (emulated(tree, size) for size in PAGE_SIZES)
+        for programs in (small, large):
+            print(f"{programs.name}: the README's session with TLS, and a cluster with two amd64 members", flush=True)
+            session_on_this_machine(programs, tls=True)
+            mixed_cluster(programs)
+        print("a data directory moves between all three", flush=True)
+        move_directory(work / "data", [large, NATIVE, small, large, small, NATIVE, large])
+        checksums_in_hardware(tree, work / "data")
+    unit_tests()
+    end()
+
+
+if __name__ == "__main__":
+    main()
