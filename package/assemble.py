@@ -98,11 +98,22 @@ def write_checksums(release: Release, output: Path) -> None:
     write(output / "SHA256SUMS", "".join(lines))
 
 
-def make_packages(build: Build, options: argparse.Namespace) -> None:
+def build_programs(build: Build, options: argparse.Namespace) -> list[contents.Component]:
+    def check(components: list[contents.Component]) -> None:
+        if not options.allow_outdated_libraries:
+            security_updates.check(build, components + ([image.authorities()] if "image" in options.kinds else []))
+
+    # Only the linker knows all libraries, but most refusals need not wait for a first build.
+    if not build.program("etcdppd").exists():
+        check(contents.described(build.sysroot or contents.MACHINE, security_updates.OFTEN_UPDATED))
     build.compile()
     components = contents.components(build)
-    if not options.allow_outdated_libraries:
-        security_updates.check(build, components + ([image.authorities()] if "image" in options.kinds else []))
+    check(components)
+    return components
+
+
+def make_packages(build: Build, options: argparse.Namespace) -> None:
+    components = build_programs(build, options)
     output = options.output.resolve()
     output.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="unfinished-", dir=output) as folder:

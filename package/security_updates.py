@@ -9,6 +9,7 @@ from shell import run, say
 from static_build import Build
 
 ALLOW = "--allow-outdated-libraries"
+OFTEN_UPDATED = ("libc6-dev", "libssl-dev", "libnghttp2-dev", "libexpat1-dev", "zlib1g-dev")
 
 
 def is_newer(version: str, other: str) -> bool:
