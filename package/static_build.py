@@ -27,9 +27,10 @@ class Build:
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder.resolve()
-        named = re.search(r"^CMAKE_SYSROOT:\w+=(.+)", (folder / "CMakeCache.txt").read_text(), re.M)
-        self.sysroot = Path(named[1]).resolve() if named else None
-        self.architecture = "arm64" if named else own_architecture()
+        cache = dict(re.findall(r"^(\w+):\w+=(.+)", (folder / "CMakeCache.txt").read_text(), re.M))
+        self.sources = Path(cache["CMAKE_HOME_DIRECTORY"]).resolve()
+        self.sysroot = Path(cache["CMAKE_SYSROOT"]).resolve() if "CMAKE_SYSROOT" in cache else None
+        self.architecture = "arm64" if self.sysroot else own_architecture()
 
     def program(self, name: str) -> Path:
         return self.folder / "static" / name
@@ -51,7 +52,7 @@ class Build:
     def is_foreign(self, path: Path) -> bool:
         if self.sysroot and path.is_relative_to(self.sysroot):
             return True
-        return not path.is_relative_to(ROOT) and not path.is_relative_to(self.folder)
+        return not path.is_relative_to(self.sources) and not path.is_relative_to(self.folder)
 
     def foreign_inputs(self) -> dict[Path, set[Path]]:
         """For each file that was built for the programs, the files of Debian that went into it directly.
