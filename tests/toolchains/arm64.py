@@ -6,7 +6,8 @@ BIN names the folder of this machine's programs.
 
 With pages of 64 KiB, qemu 7.2 maps only the part of a file that exists already, so LMDB cannot create a database. That
 server therefore gets an existing file with room. A server of this machine, to which large_pages.c reports that page
-size, creates it.
+size, creates it. The unit tests run only with 4 KiB: they are not static, and qemu maps only a part of the last large
+page of the dynamic loader.
 """
 
 import json
@@ -25,19 +26,13 @@ from members import Members
 NATIVE = Path(os.environ.get("BIN", f"{ROOT}/build/release/bin")).resolve()
 BUILD, SYSROOT = Path(ROOT, "build/packaged-arm64"), Path(ROOT, "build/sysroot-arm64")
 PAGE_SIZES = (4096, 65536)
-UNIT_TESTS = {
-    "base/base_test": PAGE_SIZES,
-    "wal/wal_test": PAGE_SIZES,
-    "backend/backend_test": (4096,),
-    "mvcc/mvcc_test": (4096,),
-    "mvcc/watch_test": (4096,),
-}
+UNIT_TESTS = ("base/base_test", "wal/wal_test", "backend/backend_test", "mvcc/mvcc_test", "mvcc/watch_test")
 VALUE_SIZES = (10, 2500, 4000, 70_000, 1_000_000)
 
 
 def emulator(page_size: int) -> list[str]:
     """qemu keeps a record of each mapped page. The limit of addresses makes LMDB's map, and so that work, smaller."""
-    return ["prlimit", f"--as={28 << 30}", "qemu-aarch64", "-p", str(page_size)]
+    return ["prlimit", "--core=0", f"--as={28 << 30}", "qemu-aarch64", "-p", str(page_size)]
 
 
 def make_packages(work: Path) -> Path:
@@ -143,11 +138,10 @@ def checksums_in_hardware(tree: Path, data: Path) -> None:
 
 def unit_tests() -> None:
     subprocess.run(["cmake", "--build", BUILD, "--target", *map(os.path.basename, UNIT_TESTS)], check=True)
-    for test, page_sizes in UNIT_TESTS.items():
-        for page_size in page_sizes:
-            print(f"{test} with pages of {page_size} bytes", flush=True)
-            command = [*emulator(page_size), "-L", SYSROOT, BUILD / "libs" / test, "--no-intro"]
-            check_equal(test, subprocess.call(command, cwd=ROOT, timeout=1800), 0)
+    for test in UNIT_TESTS:
+        print(test, flush=True)
+        command = [*emulator(4096), "-L", SYSROOT, BUILD / "libs" / test, "--no-intro"]
+        check_equal(test, subprocess.call(command, cwd=ROOT, timeout=1800), 0)
 
 
 def main() -> None:
