@@ -83,3 +83,7 @@ etcdpp_add_long_test(kubernetes_objects 3 [[KUBERNETES_N=100 KUBERNETES_SEED=$RA
 etcdpp_add_long_test(kubernetes_undelete 10 [[tests/kubernetes/run undelete --bin $BIN]])
 etcdpp_add_long_test(kubernetes_kubeadm 5 [[tests/kubernetes/run kubeadm --bin $BIN]])
 etcdpp_add_long_test(kubernetes_ui 2 [[tests/kubernetes/run ui --bin $BIN]])
+
+# In an emulated guest
+etcdpp_add_long_test(guest_debian 30 [[tests/long/with_release ce56b59d tests/guest/run service takeover upgrade power_cuts]])
+etcdpp_add_long_test(guest_kubernetes 30 [[tests/guest/run static_pod stateful_set]])
