@@ -317,6 +317,7 @@ void PeerNetwork::peer_unreachable(raft::NodeId id) { member_->raft_loop().peer_
 void PeerNetwork::process_ended(raft::NodeId id) { member_->raft_loop().process_ended(id); }
 void PeerNetwork::proposal_not_sent(const raft::Message& message) { member_->raft_loop().proposal_not_sent(message); }
 void PeerNetwork::removed_from_cluster() {
+  if (rollback_guard_ && rollback_guard_->take_removal_as_rollback()) return;
   if (events_.on_removed) events_.on_removed();
 }
 void PeerNetwork::snapshot_sent(raft::NodeId to, raft::Index index, bool taken) { member_->snapshot_sent(to, taken, index); }

@@ -44,6 +44,13 @@ bool RollbackGuard::admit(raft::Message& message) {
   return false;
 }
 
+bool RollbackGuard::take_removal_as_rollback() {
+  // A founder stays in term 1 until the first election, also if it restarts.
+  if (is_open() || !(start_->founded_now || start_->term == 1)) return false;
+  ports_.on_rollback("the cluster has removed the id that --initial-cluster gives this member");
+  return true;
+}
+
 // Only these messages prove that something is on their sender's disk.
 void RollbackGuard::remember(const raft::Message& message) {
   using enum raft::MessageType;

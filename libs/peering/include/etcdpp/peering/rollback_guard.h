@@ -49,6 +49,10 @@ class RollbackGuard {
   bool admit(raft::Message& message);
   /// Whether messages pass. A snapshot must wait for that too.
   bool is_open() const { return !start_; }
+  /// Call it when another member says that this id was removed. An emptied member that reaches nobody founds the
+  /// cluster again, under an id that an earlier replacement may have retired. So if this directory has never taken part
+  /// in the cluster, the guard reports a rollback and returns true.
+  bool take_removal_as_rollback();
 
  private:
   struct Heard {
