@@ -72,6 +72,9 @@ def programs(ctl: str, server: str) -> None:
     (release,) = re.findall(r"Git SHA: etcdpp-(\d.*)", short)
     check("the client has the same version", run(ctl, "version").endswith(f"etcdppctl version: {release}\n"))
     check_order("0.1.0", release)
+    # If the package changes a file that the operator has edited, dpkg asks what to do, and an unattended upgrade fails.
+    settings = run("sha256sum", f"{ROOT}/package/deb/etcdppd.default")
+    check("/etc/default/etcdppd is as ce56b59d shipped it", settings.startswith("b9f33f8d357f6ada"))
 
 
 if not shutil.which("dpkg"):
