@@ -105,7 +105,7 @@ base::Result<std::unique_ptr<Environment>> Environment::open(const std::string& 
   unsigned flags = MDB_NOSUBDIR | MDB_NOTLS;
   if (larger_than_memory(path)) flags |= MDB_NORDAHEAD;
   if (const int rc = allocate_lock_file(path, max_readers); rc != 0) return engine_error(rc, path + "-lock");
-  // LMDB would take the kernel's page size. The parts of large rows and the salvage are made for the usual one.
+  // LMDB would take the kernel's page size. But the splitting of large rows and the salvage assume pages of 4 KiB.
   if (create && kernel_page_size() != kUsualPageSize) {
     const base::Result<> begun = begin_lmdb_file(path, kUsualPageSize, map_size);
     if (!begun) return base::is_no_space(begun.error().code) ? engine_error(ENOSPC, path) : begun.error();
@@ -176,7 +176,8 @@ base::Result<> Environment::find_map() {
     const auto at = reinterpret_cast<std::uintptr_t>(stored.mv_data);
     const std::uint64_t step = std::min<std::uint64_t>(stat.ms_psize, kernel_page_size());
     const char* page = static_cast<const char*>(stored.mv_data) - at % step;
-    // The map is aligned only to the kernel's pages, so a larger page may begin earlier. This tree fits into one of those.
+    // If the file's pages are larger than the kernel's, `page` may point into the middle of one. The tree `own` has only its
+    // root page, so the loop steps back until it finds that page's number.
     const std::uint64_t root = tree_root(static_cast<const char*>(tree.mv_data));
     for (std::uint64_t back = step; back < stat.ms_psize && base::get_le64(page) != root; back += step) page -= step;
     map_ = std::make_unique<MappedFile>(path_, page - base::get_le64(page) * stat.ms_psize, info.me_mapsize, stat.ms_psize);

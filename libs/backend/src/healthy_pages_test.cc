@@ -75,7 +75,7 @@ TEST_CASE("healthy pages: a new file has pages of 4 KiB on every kernel") {
 
 TEST_CASE("healthy pages: a file works with pages of any size, wherever it is mapped") {
   for (const std::uint64_t page_size : {4096, 16384, 32768}) {
-    // Small maps of different sizes get addresses of different alignment.
+    // Varying the size of the map makes the kernel place it at differently aligned addresses.
     for (std::uint64_t more = 0; more < 32768; more += 4096) {
       CheckedFile file(page_size, (1U << 20) + more);
       REQUIRE(file.page_size() == page_size);

@@ -22,7 +22,7 @@ inline constexpr std::uint64_t kLargestPage = 32768;
 // New files have pages of this size on every kernel.
 inline constexpr std::uint64_t kUsualPageSize = 4096;
 
-// LMDB's handle for the tree that contains the records of the others.
+// LMDB's handle for its main tree, which lists the named trees and their root pages.
 inline constexpr unsigned kMainTree = 1;
 
 inline constexpr std::uint16_t kBranchPage = 0x01;

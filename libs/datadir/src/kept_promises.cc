@@ -72,7 +72,7 @@ base::Result<> record_promises(const BootstrapOptions& options, repair::Promises
   promises.segment = wal::parse_segment_name(boot.log->tail_name())->sequence;
   promises.wal_dir = config.wal_dir;
   if (is_forced(config) || config.force_skip_entry != 0) promises.log_has_history = false;
-  // A database that is being refilled or replayed has older members than the promises.
+  // During a refill or a replay, the database has an outdated list of members. The promises file then keeps its own.
   const bool is_behind = promises.floor || (!promises.members.empty() && members_will_change(boot));
   if (auto members = members_to_promise(boot.applied->membership, boot.member_id); members && !is_behind)
     promises.members = *std::move(members);
