@@ -13,16 +13,20 @@ namespace {
 
 // Each piece is synced separately, so that the syncs of the log do not have to wait for the whole file.
 constexpr std::size_t kZeroPiece = 1 << 20;
+// Linux caches a large write as one unit, and would then count all of it as written by each later sync of the log.
+constexpr std::size_t kZeroWrite = 16 << 10;
 
 constexpr std::size_t kProbeWrite = 4096;
 constexpr std::size_t kProbeRounds = 16;
 constexpr base::Duration kProbeTime = std::chrono::milliseconds(200);
 
 base::Result<> fill_with_zeros(base::File& file, std::uint64_t size) {
-  const std::string zeros(kZeroPiece, '\0');
-  for (std::uint64_t at = 0; at < size; at += kZeroPiece) {
-    ETCDPP_TRY(file.write_at(at, std::string_view(zeros).substr(0, static_cast<std::size_t>(std::min<std::uint64_t>(kZeroPiece, size - at)))));
-    ETCDPP_TRY(file.sync_data());
+  const std::string zeros(kZeroWrite, '\0');
+  for (std::uint64_t at = 0; at < size;) {
+    const std::string_view some = std::string_view(zeros).substr(0, static_cast<std::size_t>(size - at));
+    ETCDPP_TRY(file.write_at(at, some));
+    at += some.size();
+    if (at % kZeroPiece == 0 || at == size) ETCDPP_TRY(file.sync_data());
   }
   return {};
 }
