@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include <etcdpp/wal/errc.h>
-
 #include "piece.h"
 
 namespace etcdpp::archive {
@@ -67,43 +65,15 @@ class EntrySearch {
 
 }  // namespace
 
-base::Result<std::vector<wal::SegmentId>> segments_in(base::Env& env, const std::string& directory) {
-  ETCDPP_ASSIGN(const auto names, env.list(directory));
-  std::vector<wal::SegmentId> ids;
-  for (const std::string& name : names)
-    if (const auto id = wal::parse_segment_name(name)) ids.push_back(*id);
-  if (ids.empty()) return base::Error(wal::Errc::kFileNotFound, directory);
-  return ids;
-}
-
 std::uint64_t LogTail::Entries::term_of(std::uint64_t index) const {
   const auto next = terms.upper_bound(index);
   return next == terms.begin() ? 0 : std::prev(next)->second;
 }
 
-base::Result<LogTail::Position> LogTail::scan(
-    const std::function<base::Result<bool>(const wal::Record&)>& visit) const {
-  ETCDPP_ASSIGN(const auto segments, segments_in(*env_, directory_));
-  // When a segment began, the log ended before the index in its name.
-  auto segment = segments.end() - 1;
-  while (segment != segments.begin() && segment->index > after_ + 1) --segment;
-  for (; segment != segments.end(); ++segment) {
-    if (position_ && segment->sequence < position_->sequence) continue;
-    const Position from = position_ && position_->sequence == segment->sequence ? *position_ : Position{};
-    ETCDPP_ASSIGN(auto file, env_->open(directory_ + "/" + wal::segment_name(*segment), base::OpenMode::kReadOnly));
-    for (wal::SegmentReader reader(std::move(file), from.within);;) {
-      ETCDPP_ASSIGN(const auto record, reader.next());
-      if (!record) break;
-      ETCDPP_ASSIGN(const bool enough, visit(*record));
-      if (enough) return Position{segment->sequence, reader.position()};
-    }
-  }
-  return base::Error(wal::Errc::kLogEndsEarly, directory_ + " lacks applied entries after " + std::to_string(after_));
-}
-
 base::Result<LogTail::Entries> LogTail::find(std::span<const Applied> ends, std::uint64_t enough_bytes) const {
   EntrySearch search(after_, ends, enough_bytes);
-  const auto scanned = scan([&search](const wal::Record& record) -> base::Result<bool> { return search.add(record); });
+  const auto add = [&search](const wal::Record& record) -> base::Result<bool> { return search.add(record); };
+  const auto scanned = wal::scan_records(*env_, directory_, after_, position_, add);
   if (search.found) return *std::move(search.found);
   if (!scanned && !search.ends_with_snapshot()) return scanned.error();
   return Entries{.after = ends.back().index, .last = ends.back()};
@@ -119,7 +89,7 @@ base::Result<> LogTail::read(const Entries& entries,
     ETCDPP_TRY(visit(record.data));
     return next++ == entries.last.index;
   };
-  ETCDPP_ASSIGN(position_, scan(deliver));
+  ETCDPP_ASSIGN(position_, wal::scan_records(*env_, directory_, after_, position_, deliver));
   after_ = entries.last.index;
   return {};
 }

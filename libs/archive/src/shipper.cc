@@ -7,11 +7,6 @@ namespace {
 
 constexpr std::size_t kMostMoments = 86'400;
 
-std::size_t complete_segments_after(const std::vector<wal::SegmentId>& segments, std::uint64_t index) {
-  const auto begins_later = [index](const wal::SegmentId& next) { return next.index > index + 1; };
-  return static_cast<std::size_t>(std::count_if(segments.begin() + 1, segments.end(), begins_later));
-}
-
 }  // namespace
 
 void Shipper::note(const Applied& moment) {
@@ -105,7 +100,7 @@ void Shipper::go_on_after(std::uint64_t index) {
 base::Result<> Shipper::send(std::span<const Applied> moments) {
   const std::uint64_t before = tail_->after();
   ETCDPP_ASSIGN(const LogTail::Entries entries, tail_->find(moments, ports_.piece_bytes));
-  ETCDPP_ASSIGN(const auto segments, segments_in(ports_.writer.env, ports_.writer.log_directory));
+  ETCDPP_ASSIGN(const auto segments, wal::segments_in(ports_.writer.env, ports_.writer.log_directory));
   if (entries.after != before) go_on_after(entries.after);
   if (entries.after != entries.last.index) {
     const Folder folder{ports_.writer, ports_.store, life_};
@@ -137,8 +132,8 @@ Shipper::Numbers Shipper::numbers() const {
 }
 
 std::size_t Shipper::unarchived_segments() const {
-  const auto segments = segments_in(ports_.writer.env, ports_.writer.log_directory);
-  return segments ? complete_segments_after(*segments, sent_index_) : 0;
+  const auto segments = wal::segments_in(ports_.writer.env, ports_.writer.log_directory);
+  return segments ? wal::segments_after(*segments, sent_index_).size() - 1 : 0;
 }
 
 std::size_t Shipper::segments_to_keep(std::size_t most) const {

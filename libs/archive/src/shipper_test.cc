@@ -190,7 +190,7 @@ TEST_CASE("shipper: the log waits for an archive that is away, up to a limit") {
   member.write(30);
   const std::int64_t since = member.applied.wall_milliseconds;
   CHECK_FALSE(member.shipper->step());
-  CHECK(member.shipper->segments_to_keep(1) == segments_in(member.disk, "/wal")->size());
+  CHECK(member.shipper->segments_to_keep(1) == wal::segments_in(member.disk, "/wal")->size());
   member.write(200);
   CHECK(member.shipper->segments_to_keep(2) == 2 + Shipper::kMostWaiting);
   CHECK(member.shipper->segments_to_keep(0) == 0);

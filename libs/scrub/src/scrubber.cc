@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <cerrno>
 #include <utility>
-#include <vector>
 
 #include <etcdpp/backend/errc.h>
 #include <etcdpp/backend/live_verification.h>
 #include <etcdpp/wal/errc.h>
 #include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/live_verification.h>
+#include <etcdpp/wal/segment_stream.h>
 
 #include "device_file.h"
 
@@ -138,11 +138,7 @@ base::Result<> Scrubber::scrub_log() {
 }
 
 base::Result<std::optional<std::uint64_t>> Scrubber::verify_next_segment() {
-  ETCDPP_ASSIGN(const std::vector<std::string> names, ports_.env.list(ports_.wal_dir));
-  std::vector<wal::SegmentId> segments;
-  for (const std::string& name : names)
-    if (const auto id = wal::parse_segment_name(name)) segments.push_back(*id);
-  if (segments.empty()) return base::Error(wal::Errc::kFileNotFound, ports_.wal_dir);
+  ETCDPP_ASSIGN(const auto segments, wal::segments_in(ports_.env, ports_.wal_dir));
   const auto needed = std::clamp<std::size_t>(ports_.needed_segments(), 1, segments.size());
   const auto segment = std::find_if(segments.end() - static_cast<std::ptrdiff_t>(needed), segments.end() - 1,
                                     [this](wal::SegmentId id) { return id.sequence >= *bookmark_.segment; });

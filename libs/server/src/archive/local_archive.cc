@@ -23,7 +23,7 @@ std::optional<std::uint64_t> beginning_after_format_1(const archive::Writer& wri
   };
   if (std::ranges::none_of(writer.env.list(place).value_or(std::vector<std::string>()), is_own_chapter))
     return std::nullopt;
-  const auto segments = archive::segments_in(writer.env, writer.log_directory);
+  const auto segments = wal::segments_in(writer.env, writer.log_directory);
   if (!segments) return std::nullopt;
   const wal::SegmentId first = segments->front();
   if (first.index > 1) return first.index - 1;

@@ -7,7 +7,6 @@
 #include <span>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/result.h>
@@ -52,24 +51,14 @@ class LogTail {
   /// Finds the entries up to one of `ends`, which ascend from above after(): the first at which they have
   /// `enough_bytes`, or the last before a gap. The member must have applied the last of them.
   base::Result<Entries> find(std::span<const Applied> ends, std::uint64_t enough_bytes) const;
-  /// Visits these entries, each as the data of its record, and moves behind them.
+  /// Visits these entries, each as the data of its record, and moves past them.
   base::Result<> read(const Entries& entries, const std::function<base::Result<>(base::BytesView entry)>& visit);
 
  private:
-  struct Position {
-    std::uint64_t sequence = 0;
-    wal::SegmentReader::Position within{};
-  };
-  /// Visits records until `visit` returns true, and returns the position behind that record.
-  base::Result<Position> scan(const std::function<base::Result<bool>(const wal::Record&)>& visit) const;
-
   base::Env* env_;
   std::string directory_;
   std::uint64_t after_;
-  std::optional<Position> position_;
+  std::optional<wal::LogPosition> position_;
 };
-
-/// The segments of a log, in order.
-base::Result<std::vector<wal::SegmentId>> segments_in(base::Env& env, const std::string& directory);
 
 }  // namespace etcdpp::archive

@@ -1,12 +1,17 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <span>
+#include <string>
+#include <vector>
 
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/result.h>
+#include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/record.h>
 
 namespace etcdpp::wal {
@@ -35,6 +40,23 @@ class SegmentReader {
   struct State;
   const std::unique_ptr<State> state_;
 };
+
+/// The segments of a log, in order. The error is kFileNotFound if there is none.
+base::Result<std::vector<SegmentId>> segments_in(base::Env& env, const std::string& directory);
+/// Those of them that may contain the log's entries after this index.
+std::span<const SegmentId> segments_after(std::span<const SegmentId> segments, std::uint64_t index);
+
+/// The beginning of a record in a log.
+struct LogPosition {
+  std::uint64_t sequence = 0;
+  SegmentReader::Position within{};
+};
+/// Visits the records of a log that a member may be writing, until `visit` returns true. It begins at `from`, or with
+/// the first segment that may contain entries after the index `after`. The records include entries that were replaced
+/// later. Returns the position after the last visited record, or kLogEndsEarly at the end of the log.
+base::Result<LogPosition> scan_records(base::Env& env, const std::string& directory, std::uint64_t after,
+                                       const std::optional<LogPosition>& from,
+                                       const std::function<base::Result<bool>(const Record&)>& visit);
 
 /// Makes the frames of a segment that is not part of a member's log. It is pure.
 class FrameEncoder {
