@@ -272,6 +272,12 @@ base::Result<> Backend::replace(Backend& old) {
   return {};
 }
 
+// The mark needs no sync, because the page cache does not survive a power loss either. Without it, a start is only slower.
+void Backend::note_clean_stop() const {
+  if (commit_loop_.room_left().blocked) return;
+  static_cast<void>(options_.env->open(DatabasePaths(options_).clean_stop, base::OpenMode::kCreate));
+}
+
 void Backend::shrink() {
   std::lock_guard lock(mutex_);
   shrink_ = true;

@@ -5,6 +5,7 @@
 
 #include <etcdpp/backend/backend.h>
 #include <etcdpp/base/failpoint.h>
+#include <etcdpp/base/slow_disk.h>
 
 #include "commit_room.h"
 #include "defragmentation.h"
@@ -21,9 +22,8 @@ namespace {
 constexpr base::Duration kRetryPause = std::chrono::seconds(1);
 // How often the loop checks whether the last reader of a replaced file has finished.
 constexpr base::Duration kRetiredPause = std::chrono::milliseconds(100);
-// A commit shows headway after each so many rows. Its sync cannot show any, so it gets the time of a slow disk: 20 MB/s.
+// A commit shows headway after each so many rows. Its sync cannot show any, so it gets the time of a slow disk.
 constexpr std::size_t kHeadwayRows = 1'024;
-constexpr base::Duration kSlowDiskTimePerByte = std::chrono::nanoseconds(50);
 
 base::Bytes be64(std::uint64_t number) {
   base::Bytes out(8, '\0');
@@ -173,7 +173,7 @@ base::Result<Commit> CommitLoop::write(const WriteBuffer* buffer, bool with_dele
 }
 
 base::Result<> CommitLoop::write_rows(WriteTransaction& transaction, const WriteBuffer& buffer) {
-  const base::Duration allowance = kSlowDiskTimePerByte * static_cast<std::int64_t>(buffer.bytes());
+  const base::Duration allowance = base::slow_disk_time(buffer.bytes());
   for (std::size_t i = 0; i < buffer.rows(); ++i) {
     const Row row = buffer.row(i);
     ETCDPP_TRY(transaction.append_row(row.key, row.value, WriteTransaction::Trailer::kBehind));

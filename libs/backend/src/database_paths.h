@@ -15,13 +15,16 @@ struct DatabasePaths {
         directory(member + "/etcdpp"),
         lock(directory + "/lock"),
         database(directory + "/" + file),
-        unfinished(database + ".new") {}
+        unfinished(database + ".new"),
+        clean_stop(directory + "/clean-stop") {}
   explicit DatabasePaths(const Options& options) : DatabasePaths(options.data_dir, options.file) {}
 
   std::string member, etcd_database, directory, lock, database;
   /// A database that is being created. It is renamed to `database` when it is complete, so one that is found at a start
   /// was never finished.
   std::string unfinished;
+  /// An empty file that exists from a clean stop until the database is opened again.
+  std::string clean_stop;
 };
 
 /// LMDB's lock file, beside the database.

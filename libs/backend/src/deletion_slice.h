@@ -26,6 +26,7 @@ class DeletionSlice final : public DeletionBatch {
   base::Result<bool> next() override;
   base::BytesView key() const override { return cursor_.key(); }
   base::BytesView value() const override { return cursor_.value(); }
+  void prefetch(base::BytesView key) override { transaction_.prefetch_row(key); }
   void erase() override;
   void put(Bucket bucket, base::BytesView key, base::BytesView value) override;
   bool exhausted() const override;

@@ -27,14 +27,11 @@ bool is_out_of_space(int code) {
   return code == MDB_MAP_FULL || base::is_no_space(std::error_code(code, std::generic_category()));
 }
 
-std::uint64_t kernel_page_size() { return static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)); }
-
 bool larger_than_memory(const std::string& path) {
   struct stat st;
   if (::stat(path.c_str(), &st) != 0) return false;
   const long pages = ::sysconf(_SC_PHYS_PAGES);
-  const long page_size = ::sysconf(_SC_PAGESIZE);
-  return pages > 0 && page_size > 0 && st.st_size / page_size > pages;
+  return pages > 0 && st.st_size / static_cast<off_t>(kernel_page_size()) > pages;
 }
 
 // LMDB maps its lock file without giving it blocks, so a full disk would end the process with SIGBUS. If the file was
@@ -56,6 +53,8 @@ std::size_t this_thread_number() {
 }
 
 }  // namespace
+
+std::uint64_t kernel_page_size() { return static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE)); }
 
 std::string lmdb_version() {
   int major = 0, minor = 0, patch = 0;

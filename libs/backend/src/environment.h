@@ -102,6 +102,8 @@ class Environment {
   std::unique_ptr<MappedFile> map_ = std::make_unique<MappedFile>();
 };
 
+std::uint64_t kernel_page_size();
+
 /// Writes the two meta pages of an LMDB file without rows, unless the file has content. LMDB keeps their page size.
 base::Result<> begin_lmdb_file(const std::string& path, std::uint64_t page_size, std::uint64_t map_size);
 

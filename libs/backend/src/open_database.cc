@@ -29,10 +29,12 @@ base::Result<> create(const Options& options, const DatabasePaths& paths, const 
 }
 
 // The page cache may contain data that an earlier process did not sync, or could not sync. It is either written to the
-// disk now, or dropped so that the disk is read.
-base::Result<std::unique_ptr<base::File>> open_durable(base::Env& env, const DatabasePaths& paths) {
+// disk now, or dropped so that the disk is read. After a clean stop, the cache has nothing that the disk lacks.
+base::Result<std::unique_ptr<base::File>> open_durable(const Options& options, const DatabasePaths& paths) {
+  base::Env& env = *options.env;
   ETCDPP_ASSIGN(auto file, env.open(paths.database, base::OpenMode::kReadWrite));
-  ETCDPP_TRY(file->drop_cache());
+  if (env.exists(paths.clean_stop)) ETCDPP_TRY(env.remove(paths.clean_stop));
+  else if (!options.just_written) ETCDPP_TRY(file->drop_cache());
   ETCDPP_TRY(file->sync_data());
   ETCDPP_TRY(env.sync_directory(paths.directory));
   ETCDPP_TRY(env.sync_directory(paths.member));
@@ -85,12 +87,13 @@ class RowFeed {
   base::Result<> fine_;
 };
 
-base::Result<> verify(base::Env& env, const std::string& path, RowFeed* rows, RowSum& sum) {
-  ETCDPP_ASSIGN(const auto pages, PageReader::open(env, path));
-  return pages->verify(row_is_whole, [&](std::string_view tree, std::uint64_t page, base::BytesView key, base::BytesView stored) {
+base::Result<> verify(const Options& options, const std::string& path, RowFeed* rows, RowSum& sum) {
+  ETCDPP_ASSIGN(const auto pages, PageReader::open(*options.env, path));
+  const auto visit = [&](std::string_view tree, std::uint64_t page, base::BytesView key, base::BytesView stored) {
     sum.add(tree, key, stored);
     if (rows && tree == "key") rows->take(page, key, stored);
-  });
+  };
+  return pages->verify(row_is_whole, visit, options.verifying_threads);
 }
 
 }  // namespace
@@ -120,10 +123,10 @@ base::Result<OpenedDatabase> open_database(const Options& options, const RowVisi
     if (options.file != kDatabaseFile) return base::Error(Errc::kNotADatabase, paths.database + " does not exist");
     ETCDPP_TRY(create(options, paths, lock));
   }
-  ETCDPP_ASSIGN(auto file, open_durable(env, paths));
+  ETCDPP_ASSIGN(auto file, open_durable(options, paths));
   RowFeed rows(on_row, paths.database);
   RowSum sum;
-  if (!out.state.created) ETCDPP_TRY(verify(env, paths.database, on_row ? &rows : nullptr, sum));
+  if (!out.state.created && !options.just_written) ETCDPP_TRY(verify(options, paths.database, on_row ? &rows : nullptr, sum));
   ETCDPP_ASSIGN(auto environment, Environment::open(paths.database, options.map_size, options.max_readers, false, lock));
   {
     ETCDPP_ASSIGN(WriteTransaction transaction, WriteTransaction::begin(*environment));

@@ -1,12 +1,16 @@
 #include <etcdpp/backend/page_reader.h>
 
+#include <sys/mman.h>
+
 #include <fstream>
 #include <iterator>
 
 #include <etcdpp/backend/database_file.h>
+#include <etcdpp/backend/live_verification.h>
 #include <etcdpp/base/random.h>
 
 #include "backend_testing.h"
+#include "environment.h"
 #include "row_parts.h"
 
 namespace etcdpp::backend {
@@ -46,18 +50,58 @@ Rows scan(PageReader& reader, base::BytesView first) {
 
 }  // namespace
 
+TEST_CASE("page reader: several threads find the same rows and the same damage as one") {
+  TestDirectory directory;
+  fill(*open_backend(test_options(directory)));
+  const auto verified_rows = [&](unsigned threads) -> std::optional<Rows> {
+    Rows rows;
+    const auto note = [&](std::string_view, std::uint64_t, base::BytesView key, base::BytesView stored) { rows.emplace_back(key, stored); };
+    if (!PageReader::open(base::posix_env(), directory.database()).value()->verify(row_is_whole, note, threads)) return std::nullopt;
+    return rows;
+  };
+  REQUIRE(verified_rows(3).value().size() > 1'800);
+  const std::uint64_t pages = PageReader::open(base::posix_env(), directory.database()).value()->pages();
+  const auto file = base::posix_env().open(directory.database(), base::OpenMode::kReadWrite).value();
+  base::Random random(1);
+  std::uint64_t refused = 0;
+  for (std::uint64_t page = 2; page < pages; ++page) {
+    const std::uint64_t at = page * 4096 + random.below(random.one_in(2) ? 32 : 4096);
+    char byte = 0;
+    REQUIRE(file->read_at(at, &byte, 1));
+    REQUIRE(file->write_at(at, std::string(1, static_cast<char>(byte ^ 1 << random.below(8)))));
+    const auto alone = verified_rows(1);
+    CHECK((verified_rows(3) == alone));
+    refused += !alone;
+    REQUIRE(file->write_at(at, {&byte, 1}));
+  }
+  CHECK(refused > pages / 3);
+}
+
 TEST_CASE("page reader: an older row that is whole in itself is damage") {
   TestDirectory directory;
-  {
-    auto backend = open_backend(test_options(directory));
-    backend->buffer().put(Bucket::kLease, "id", "newer");
-    backend->buffer().set_applied(1, 1);
-    commit_all(*backend);
-  }
+  auto backend = open_backend(test_options(directory));
+  backend->buffer().put(Bucket::kLease, "id", "newer");
+  backend->buffer().set_applied(1, 1);
+  commit_all(*backend);
   std::ifstream file(directory.database(), std::ios::binary);
   std::string bytes(std::istreambuf_iterator<char>(file), {});
   const std::string newer = encode_small_row(Bucket::kLease, "id", "newer").stored;
-  write_file(directory.database(), bytes.replace(bytes.find(newer), newer.size(), encode_small_row(Bucket::kLease, "id", "older").stored));
+  const std::size_t at = bytes.find(newer);
+
+  // A second file stands for the disk, while the page cache keeps the newer row.
+  REQUIRE(::mlock(backend->database()->environment().map().page(0) + at, 1) == 0);
+  const auto scrub = [&] {
+    write_file(directory.database() + ".disk", bytes);
+    return verify_slice(*backend->database(), {}, bytes.size(), [](const std::string& path) { return base::posix_env().open(path + ".disk", base::OpenMode::kReadWrite); });
+  };
+  CHECK(scrub().has_value());
+  bytes.replace(at, newer.size(), encode_small_row(Bucket::kLease, "id", "older").stored);
+  const auto scrubbed = scrub();
+  REQUIRE_FALSE(scrubbed.has_value());
+  CHECK(scrubbed.error().context.contains("differs from its copy in memory"));
+
+  backend.reset();
+  write_file(directory.database(), bytes);
   CHECK_FALSE(PageReader::open(base::posix_env(), directory.database()).value()->verify().has_value());
   const auto opened = Backend::open(test_options(directory));
   REQUIRE_FALSE(opened.has_value());

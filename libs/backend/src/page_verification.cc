@@ -4,7 +4,9 @@
 
 #include <etcdpp/backend/errc.h>
 #include <etcdpp/backend/page_reader.h>
+#include <etcdpp/base/ordered_work.h>
 
+#include "leaf_batch.h"
 #include "page.h"
 #include "page_reader_page.h"
 #include "row_sum.h"
@@ -21,8 +23,8 @@ constexpr std::uint64_t kPagesNotWritten = 1u << 20;
 // Walks over the whole file once, or over a slice of it, and marks each page that it reaches.
 class PageReader::Verifier {
  public:
-  Verifier(PageReader& reader, const RowCheck& check_row, const RowVisit& visit_row)
-      : reader_(reader), check_row_(check_row), visit_row_(visit_row), reached_(reader.pages(), false) {
+  Verifier(PageReader& reader, const RowCheck& check_row, const RowVisit& visit_row, unsigned threads = 1)
+      : reader_(reader), check_row_(check_row), visit_row_(visit_row), reached_(reader.pages(), false), batches_(threads) {
     reached_[0] = reached_[1] = true;
   }
 
@@ -36,7 +38,8 @@ class PageReader::Verifier {
     return {};
   }
 
-  base::Result<std::optional<Place>> run_slice(const Place& from, std::uint64_t pages) {
+  base::Result<std::optional<Place>> run_slice(const Place& from, std::uint64_t pages, const PageCheck& is_outdated) {
+    is_outdated_ = is_outdated;
     from_ = from;
     most_pages_ = pages;
     ETCDPP_TRY(walk(reader_.meta_.trees[1], Kind::kMain, {}));
@@ -59,6 +62,9 @@ class PageReader::Verifier {
     std::uint64_t overflow_pages = 0;
     base::Bytes last_key{};
     bool whole = true;  // false if parts of the tree lie outside of the slice
+    // With several threads: the leaves that wait for their check, and the branches that contain their ranges.
+    std::vector<LeafPlace> queued{};
+    std::vector<Page> branches{};
   };
 
   base::Result<> reach(std::uint64_t number, std::uint64_t from) {
@@ -66,6 +72,11 @@ class PageReader::Verifier {
     if (reached_[number]) return reader_.damaged(number, "belongs to two branches");
     reached_[number] = true;
     return {};
+  }
+
+  base::Result<> check_current(const PageView& page) const {
+    if (!is_outdated_ || !is_outdated_(page.number(), page.bytes())) return {};
+    return reader_.damaged(page.number(), "differs from its copy in memory; the disk has lost or changed a write");
   }
 
   base::Result<> walk(const Tree& tree, Kind kind, base::BytesView name) {
@@ -78,6 +89,7 @@ class PageReader::Verifier {
     if (tree.depth > kDeepestTree) return reader_.damaged(where, "is deeper than a tree can be");
     if (tree.root != kNoPage) {
       ETCDPP_TRY(descend(walk, tree.root, 1, {}, {}, 0));
+      ETCDPP_TRY(check_queued(walk));
     } else if (tree.depth != 0) {
       return reader_.damaged(where, "has a tree with a depth, but without a root");
     }
@@ -90,14 +102,44 @@ class PageReader::Verifier {
 
   base::Result<> descend(Walk& walk, std::uint64_t number, unsigned depth, base::BytesView from, base::BytesView below, std::uint64_t parent) {
     ETCDPP_TRY(reach(number, parent));
-    if (depth >= walk.tree.depth) return leaf(walk, number, from, below);
-    ETCDPP_ASSIGN(const Page page, reader_.read_page(number));
+    if (depth >= walk.tree.depth) {
+      if (batches_.size() < 2 || walk.kind != Kind::kRows) return leaf(walk, number, from, below);
+      walk.queued.push_back({number, from, below});
+      return walk.queued.size() < kMostQueued ? base::Result<>() : check_queued(walk);
+    }
+    ETCDPP_ASSIGN(Page page, reader_.read_page(number));
     if (!page.is_branch()) return reader_.damaged(number, "is at the wrong depth");
+    ETCDPP_TRY(check_current(page));
     ++walk.branch_pages;
     for (std::size_t i = 0; i < page.count(); ++i) {
       const base::BytesView low = i == 0 ? from : page.key(i);
       const base::BytesView high = i + 1 < page.count() ? page.key(i + 1) : below;
       if (in_slice(walk, low, high)) ETCDPP_TRY(descend(walk, page.child(i), depth + 1, low, high, number));
+    }
+    if (!walk.queued.empty()) walk.branches.push_back(std::move(page));
+    return {};
+  }
+
+  base::Result<> check_queued(Walk& walk) {
+    const std::uint64_t overflows_per_leaf = walk.tree.overflow_pages / std::max<std::uint64_t>(walk.tree.leaf_pages, 1);
+    const std::size_t per_batch = kBatchPages / (1 + std::min(overflows_per_leaf, kBatchPages - 1));
+    const auto places_of = [&](std::size_t job) {
+      return std::span(walk.queued).subspan(job * per_batch, std::min(per_batch, walk.queued.size() - job * per_batch));
+    };
+    const base::OrderedWork work{
+        .jobs = (walk.queued.size() + per_batch - 1) / per_batch,
+        .prepare = [&](std::size_t job, unsigned thread) { batches_[thread].load(reader_, walk.name, places_of(job), check_row_); },
+        .finish = [&](std::size_t job, unsigned thread) { return check_batch(walk, places_of(job), batches_[thread]); }};
+    ETCDPP_TRY(work.run(static_cast<unsigned>(batches_.size())));
+    walk.queued.clear();
+    walk.branches.clear();
+    return {};
+  }
+
+  base::Result<> check_batch(Walk& walk, std::span<const LeafPlace> places, const LeafBatch& batch) {
+    for (std::size_t i = 0; i < places.size(); ++i) {
+      const auto& [number, from, below] = places[i];
+      ETCDPP_TRY(i < batch.size() ? check_leaf(walk, batch.page(i), from, below, batch.values(i)) : leaf(walk, number, from, below));
     }
     return {};
   }
@@ -121,9 +163,11 @@ class PageReader::Verifier {
     return check_leaf(walk, page, from, below);
   }
 
-  base::Result<> check_leaf(Walk& walk, const PageView& page, base::BytesView from, base::BytesView below) {
+  // `checked` has the values of the leaf if a batch has read them and checked their checksums.
+  base::Result<> check_leaf(Walk& walk, const PageView& page, base::BytesView from, base::BytesView below, std::span<const LeafValue> checked = {}) {
     const std::uint64_t number = page.number();
     if (page.is_branch()) return reader_.damaged(number, "is at the wrong depth");
+    ETCDPP_TRY(check_current(page));
     ++walk.leaf_pages;
     if (walk.kind == Kind::kFree) {
       for (std::size_t i = 0; i < page.count(); ++i) {
@@ -138,7 +182,7 @@ class PageReader::Verifier {
       const base::BytesView key = page.key(i);
       if (!first && key <= before) return reader_.damaged(number, "has keys out of order");
       if (key < from || (!below.empty() && key >= below)) return reader_.damaged(number, "has a key outside of its branch");
-      ETCDPP_TRY(check_value(walk, page, i));
+      ETCDPP_TRY(check_value(walk, page, i, checked.empty() ? nullptr : &checked[i]));
       before = key;
       first = false;
     }
@@ -159,16 +203,18 @@ class PageReader::Verifier {
     return {};
   }
 
-  base::Result<> check_value(Walk& walk, const PageView& page, std::size_t i) {
+  base::Result<> check_value(Walk& walk, const PageView& page, std::size_t i, const LeafValue* checked = nullptr) {
     base::BytesView value = page.value(i);
     const std::uint16_t flags = page.node_flags(i);
     if (flags & kBigData) {
       const std::uint64_t first = base::get_le64(value.data());
-      std::uint64_t count = 0;
-      ETCDPP_ASSIGN(room_, reader_.read_overflow(first, page.value_size(i), count));
+      std::uint64_t count = checked ? checked->overflow_pages : 0;
+      if (!checked) {
+        ETCDPP_ASSIGN(room_, reader_.read_overflow(first, page.value_size(i), count));
+      }
       for (std::uint64_t n = first; n < first + count; ++n) ETCDPP_TRY(reach(n, page.number()));
       walk.overflow_pages += count;
-      value = room_;
+      value = checked ? checked->bytes : base::BytesView(room_);
     }
     switch (walk.kind) {
       case Kind::kFree: return check_free_pages(page.number(), value);
@@ -181,7 +227,7 @@ class PageReader::Verifier {
       }
       case Kind::kRows:
         if (flags & ~kBigData) return reader_.damaged(page.number(), "has a row of an unknown kind");
-        if (check_row_ && !check_row_(walk.name, page.key(i), value))
+        if (!checked && check_row_ && !check_row_(walk.name, page.key(i), value))
           return reader_.damaged(page.number(), "has a wrong checksum in row " + base::hex(page.key(i)) + " of tree " + std::string(walk.name));
         sum_.add(walk.name, page.key(i), value);
         if (visit_row_) visit_row_(walk.name, page.number(), page.key(i), value);
@@ -233,12 +279,17 @@ class PageReader::Verifier {
 
   static constexpr std::uint64_t kNear = 16;
   static constexpr std::uint64_t kLongestRun = 64;
+  // A batch fits into the cache of a processor.
+  static constexpr std::uint64_t kBatchPages = 128;
+  static constexpr std::size_t kMostQueued = 32'768;
 
   PageReader& reader_;
   const RowCheck& check_row_;
   const RowVisit& visit_row_;
   std::vector<bool> reached_;
+  std::vector<LeafBatch> batches_;  // one for each thread
   RowSum sum_;
+  PageCheck is_outdated_;
   Place from_;
   std::uint64_t most_pages_ = std::numeric_limits<std::uint64_t>::max();
   std::optional<Place> next_;  // set when the slice is full
@@ -272,10 +323,10 @@ base::Result<> PageReader::verify_outline() {
   return {};
 }
 
-base::Result<> PageReader::verify(const RowCheck& check_row, const RowVisit& visit_row) {
+base::Result<> PageReader::verify(const RowCheck& check_row, const RowVisit& visit_row, unsigned threads) {
   ETCDPP_TRY(verify_outline());
   ETCDPP_TRY(verify_metas());
-  Verifier verifier(*this, check_row, visit_row);
+  Verifier verifier(*this, check_row, visit_row, threads);
   ETCDPP_TRY(verifier.run());
   if (!verifier.sum().is_wrong()) return {};
   // A broken row may change the sum too. A caller without `check_row` looks for those itself, and can name them.
@@ -283,10 +334,10 @@ base::Result<> PageReader::verify(const RowCheck& check_row, const RowVisit& vis
   return base::Error(Errc::kDamaged, path() + ": the rows are not those of the last commit, although each of them is whole; the disk has lost a write");
 }
 
-base::Result<std::optional<PageReader::Place>> PageReader::verify_slice(const Place& from, std::uint64_t pages, const RowCheck& check_row) {
+base::Result<std::optional<PageReader::Place>> PageReader::verify_slice(const Place& from, std::uint64_t pages, const RowCheck& check_row, const PageCheck& is_outdated) {
   ETCDPP_TRY(verify_outline());
   const RowVisit no_visit;
-  return Verifier(*this, check_row, no_visit).run_slice(from, std::max<std::uint64_t>(pages, 1));
+  return Verifier(*this, check_row, no_visit).run_slice(from, std::max<std::uint64_t>(pages, 1), is_outdated);
 }
 
 }  // namespace etcdpp::backend

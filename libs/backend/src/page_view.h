@@ -33,6 +33,7 @@ class PageView {
   const char* check_node(std::size_t i) const;
 
   std::uint64_t number() const { return number_; }
+  base::BytesView bytes() const { return bytes_; }
   bool is_branch() const { return load<std::uint16_t>(10) == kBranchPage; }
   std::size_t count() const { return count_; }
   base::BytesView key(std::size_t i) const {

@@ -1,6 +1,10 @@
 #include "path_check.h"
 
+#include <sys/mman.h>
+
+#include <algorithm>
 #include <string>
+#include <utility>
 
 #include "environment.h"
 #include "mapped_page.h"
@@ -64,6 +68,28 @@ base::Result<> PathCheck::through(base::BytesView first, base::BytesView end) {
   ETCDPP_TRY(to(first));
   while (!below_.empty() && (end.empty() || below_ < end)) ETCDPP_TRY(to(below_));
   return {};
+}
+
+// Damage ends the prefetching. The deletion itself reports it.
+void PathCheck::prefetch(base::BytesView key) {
+  const MappedFile& map = environment_.map();
+  if (!map.contains(map.page(0)) || (!root_known_ && !find_root()) || root_.page == kNoPage) return;
+  std::uint64_t number = root_.page;
+  for (unsigned depth = 1; depth < root_.depth; ++depth) {
+    const auto branch = page(number, checked_[depth] == number);
+    if (!branch || !branch->is_branch()) return;
+    checked_[depth] = number;
+    const std::size_t at = branch->lower_bound(key);
+    number = branch->child(at);
+    if (std::exchange(prefetched_[depth], number) == number) continue;
+    // The parts of a row may go on in the next leaf, which has a neighbour too.
+    const std::size_t end = std::min(at + 3, branch->count());
+    for (std::size_t first = at - std::min<std::size_t>(at, 1), adjacent = 0; first < end; first += adjacent) {
+      for (adjacent = 1; first + adjacent < end && branch->child(first + adjacent) == branch->child(first) + adjacent;) ++adjacent;
+      const char* const pages = map.page(branch->child(first));
+      if (map.contains(pages)) ::madvise(const_cast<char*>(pages), adjacent * map.page_size(), MADV_WILLNEED);
+    }
+  }
 }
 
 base::Result<> PathCheck::walk(base::BytesView key, End end, bool neighbours) {

@@ -44,6 +44,9 @@ class PathCheck {
   /// Also checks the pages that a deletion of `key` changes: the neighbours of the pages on the path, and the pages
   /// with its value.
   base::Result<> around(base::BytesView key) { return walk(key, End::kKey, true); }
+  /// Asks the system to read the branches and leaves that around() will need, without waiting for the leaves. A page
+  /// fault would read far more than its page, so that scattered deletions would read the whole file.
+  void prefetch(base::BytesView key);
 
  private:
   enum class End { kKey, kFirst, kLast };
@@ -61,6 +64,7 @@ class PathCheck {
   bool root_known_ = false;
   TreeRoot root_;
   std::array<std::uint64_t, kDeepestTree + 1> checked_{};  // by depth; 0: none
+  std::array<std::uint64_t, kDeepestTree + 1> prefetched_{};  // likewise
   std::unordered_set<std::uint64_t> checked_beside_;
   base::BytesView from_, below_;
 };

@@ -28,6 +28,8 @@ class WriteTransaction {
   base::Result<> append_row(base::BytesView row_key, base::BytesView value, Trailer trailer);
   /// Deletes a row. `value_size` is the size of its value without the trailer.
   base::Result<> erase_row(base::BytesView row_key, std::size_t value_size);
+  /// See PathCheck::prefetch().
+  void prefetch_row(base::BytesView row_key) { before_->key.prefetch(row_key); }
   base::Result<> put(Bucket bucket, base::BytesView key, base::BytesView value);
   base::Result<> erase(Bucket bucket, base::BytesView key);
   base::Result<> put_own(base::BytesView name, std::uint64_t number);

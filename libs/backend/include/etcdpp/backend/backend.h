@@ -63,7 +63,7 @@ struct Options {
   /// The limits of a slice of deletions, in rows and in time, and the pause before the next slice. Buffers are still
   /// committed during the pause (--compaction-batch-limit, --compaction-sleep-interval).
   std::size_t deletion_rows = 1'000;
-  base::Duration deletion_time = std::chrono::milliseconds(2);
+  base::Duration deletion_time = std::chrono::milliseconds(20);
   base::Duration deletion_pause = std::chrono::milliseconds(10);
 
   /// If a compaction leaves more free space than live rows in the file, and at least this many bytes free, the backend
@@ -73,6 +73,12 @@ struct Options {
   /// The size of the mapped address space. It limits the size of the file. If it cannot be mapped, half of it is tried.
   std::uint64_t map_size = std::uint64_t{1} << 40;
   unsigned max_readers = 1024;
+
+  /// How many threads verify the file in open(). With more than one, the files of `env` must allow parallel reads.
+  unsigned verifying_threads = 1;
+  /// This process has just written and synced the whole file (FreshDatabase). open() then does not read it again, and
+  /// visits no rows.
+  bool just_written = false;
 };
 
 /// What the database says about itself when it is opened. The server compares this with the log.
@@ -117,7 +123,7 @@ class Backend {
  public:
   /// `on_row` gets every row of bucket `key` in order while an existing database is verified. They are the same as from
   /// scan_key_rows(), so a start needs only one pass. If `on_row` fails, open() fails. If open() fails, discard the
-  /// rows that were collected.
+  /// rows that were collected. With Options::verifying_threads, `on_row` runs in these threads, in one at a time.
   static base::Result<std::unique_ptr<Backend>> open(const Options& options, const RowVisitor& on_row = {});
   Backend(const Backend&) = delete;
   Backend& operator=(const Backend&) = delete;
@@ -190,6 +196,10 @@ class Backend {
   /// this. Apply may still write to `old`, but `old` commits nothing any more. Its pending and future requests for a
   /// commit or a defragmentation fail with kReplaced. If replace() fails, the durable state is unknown: stop the member.
   base::Result<> replace(Backend& old);
+
+  /// Allows the next open() to trust the page cache, instead of reading the file from the disk. Call it after the last
+  /// commit, and only if the commit loop has returned no error.
+  void note_clean_stop() const;
 
   CommitLoop& commit_loop() { return commit_loop_; }
 

@@ -24,6 +24,9 @@ class DeletionBatch {
   virtual base::BytesView key() const = 0;
   virtual base::BytesView value() const = 0;
 
+  /// Announces the deletion of a row, so that its pages are read from the disk in the meantime.
+  virtual void prefetch(base::BytesView /*key*/) {}
+
   /// Marks the current row for deletion.
   virtual void erase() = 0;
   /// Writes a row of a small bucket in the same transaction. The last slice writes meta/finishedCompactRev.

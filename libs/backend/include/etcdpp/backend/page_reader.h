@@ -52,8 +52,11 @@ class PageReader {
   ///
   /// `visit_row` receives each row of the named trees after it is checked, in the order of its tree. Damage may still
   /// be found after that.
+  ///
+  /// With several `threads`, the file is read and `check_row` is called in all of them at once, and `visit_row` in one
+  /// at a time.
   using RowVisit = std::function<void(std::string_view tree, std::uint64_t page, base::BytesView key, base::BytesView stored)>;
-  base::Result<> verify(const RowCheck& check_row = {}, const RowVisit& visit_row = {});
+  base::Result<> verify(const RowCheck& check_row = {}, const RowVisit& visit_row = {}, unsigned threads = 1);
 
   /// A position among the rows of all named trees. The empty one is their beginning.
   struct Place {
@@ -63,7 +66,10 @@ class PageReader {
   /// Verifies about `pages` pages from `from` on, and returns where the next slice begins, or nothing at the end. The
   /// file may be written meanwhile, if a read transaction that began before open() keeps the pages. Only verify() can
   /// check the numbers of rows and pages of a large tree, and that no page is lost.
-  base::Result<std::optional<Place>> verify_slice(const Place& from, std::uint64_t pages, const RowCheck& check_row);
+  ///
+  /// `is_outdated` is asked about each branch and leaf. If it returns true, that is damage.
+  using PageCheck = std::function<bool(std::uint64_t number, base::BytesView page)>;
+  base::Result<std::optional<Place>> verify_slice(const Place& from, std::uint64_t pages, const RowCheck& check_row, const PageCheck& is_outdated = {});
 
   /// Passes the rows of a named tree with key ≥ `first` to `visit`, in order, with their stored bytes.
   using Visitor = std::function<base::Result<>(base::BytesView key, base::BytesView stored)>;
@@ -90,6 +96,7 @@ class PageReader {
   };
   class Page;
   class Cursor;
+  class LeafBatch;
   class Verifier;
 
   explicit PageReader(std::unique_ptr<base::File> file) : file_(std::move(file)) {}
