@@ -122,7 +122,10 @@ std::string StoreRun::apply(const Entry& entry, std::uint32_t compaction_hash) {
   Answer answer;
   if (entry.compaction) {
     const std::int64_t previous = store_->compact_revision();
-    const bool hash_is_kept = store_->compaction().finished_revision() == previous;
+    // Both kinds of compactions follow each other, and an entry has the same kind when it is applied again.
+    const bool hashes = entry.revision % 3 == 0;
+    store_->hash_compactions_if([hashes] { return hashes; });
+    const bool hash_is_kept = hashes && store_->compaction().finished_revision() == previous;
     const auto done = store_->compact(entry.revision, index_);
     answer.number(static_cast<std::int64_t>(done ? ReadError::kNone : error_of(done.error())));
     if (done && hash_is_kept) compaction_hashes_[entry.revision] = {compaction_hash, previous, entry.revision};

@@ -18,16 +18,15 @@ void Compaction::schedule(const Job& job) {
 }
 
 bool Compaction::index_step(std::uint64_t committed_index, std::size_t budget) {
-  std::int64_t revision;
+  Job job;
   {
     std::lock_guard lock(mutex_);
     if (phase_ != Phase::kIndex) return false;
-    const Job& job = jobs_.front();
-    if (committed_index < job.entry_index) return false;
-    revision = job.revision;
+    job = jobs_.front();
   }
-  if (views_.compact_revision() < revision || views_.pins().hold_back(revision)) return false;
-  if (!index_.compact(revision, resume_key_, budget)) return true;
+  if (committed_index < job.entry_index) return false;
+  if (views_.compact_revision() < job.revision || views_.pins().hold_back(job.revision)) return false;
+  if (!index_.compact(job.revision, resume_key_, budget, job.visits_all_rows ? nullptr : &removed_)) return true;
   std::lock_guard lock(mutex_);
   phase_ = Phase::kIndexDone;
   return true;
@@ -80,19 +79,28 @@ bool Compaction::pending(std::uint64_t) {
 }
 
 base::Result<> Compaction::delete_some(backend::DeletionBatch& batch) {
-  std::int64_t revision, previous;
+  Job job;
   {
     std::lock_guard lock(mutex_);
-    revision = jobs_.front().revision;
-    previous = jobs_.front().previous_revision;
+    job = jobs_.front();
   }
   // Any View since the pass over the index was published can be used: the rows ≤ revision that it contains are exactly
   // the keep set.
   const ViewRef view = views_.current();
   if (view->store != store_) return {};  // The store was replaced, and its database is given up.
+  ETCDPP_ASSIGN(pass_.complete, job.visits_all_rows ? visit_all_rows(batch, job, view->index) : visit_removed_rows(batch));
+  if (!pass_.complete) return {};
+  ETCDPP_FAILPOINT("compactBeforeSetFinishedCompact");
+  batch.put(backend::Bucket::kMeta, kFinishedCompactRevKey, RowKeyBytes({job.revision, 0}, false));
+  ETCDPP_FAILPOINT("compactAfterSetFinishedCompact");
+  return {};
+}
+
+base::Result<bool> Compaction::visit_all_rows(backend::DeletionBatch& batch, const Job& job, const IndexRoot& index) {
+  const std::int64_t revision = job.revision;
   const auto keep = IndexRoot::Tombstones::kKeep;
   if (!pass_.hash) {
-    pass_.hash.emplace(previous, revision, !view->index.keeps_any(revision, keep));
+    pass_.hash.emplace(job.previous_revision, revision, !index.keeps_any(revision, keep));
     pass_.next_row.assign(RowKeyBytes({0, 0}, false).view());
   }
   ETCDPP_ASSIGN(bool there, batch.seek(pass_.next_row));
@@ -101,31 +109,44 @@ base::Result<> Compaction::delete_some(backend::DeletionBatch& batch) {
     if (row.revision.main > revision) break;
     auto kv = decode_key_value(batch.value());
     if (!kv) return base::Error(kv.error().code, "row " + base::hex(batch.key()) + ": " + kv.error().context);
-    const bool kept = view->index.keeps(kv->key, row.revision, revision, keep);
+    const bool kept = index.keeps(kv->key, row.revision, revision, keep);
     if (pass_.hash->counts(row, [&] { return kept; })) pass_.hash->add(batch.key(), batch.value());
     if (!kept) batch.erase();
     pass_.next_row.assign(batch.key());
     pass_.next_row.push_back('\0');
-    if (batch.exhausted()) return {};
+    if (batch.exhausted()) return false;
     ETCDPP_ASSIGN(there, batch.next());
   }
-  ETCDPP_FAILPOINT("compactBeforeSetFinishedCompact");
-  batch.put(backend::Bucket::kMeta, kFinishedCompactRevKey, RowKeyBytes({revision, 0}, false));
-  ETCDPP_FAILPOINT("compactAfterSetFinishedCompact");
-  pass_.complete = true;
-  return {};
+  return true;
+}
+
+// The oldest row goes first. If a tombstone went before the put that it ends, a crash would bring the key back.
+base::Result<bool> Compaction::visit_removed_rows(backend::DeletionBatch& batch) {
+  constexpr std::size_t kRowsAhead = 64;
+  if (pass_.next_removed == 0) std::sort(removed_.begin(), removed_.end());
+  while (pass_.next_removed < removed_.size()) {
+    while (pass_.next_prefetched < std::min(pass_.next_removed + kRowsAhead, removed_.size()))
+      batch.prefetch(RowKeyBytes(removed_[pass_.next_prefetched++], false));
+    const RowKeyBytes row(removed_[pass_.next_removed++], false);
+    ETCDPP_ASSIGN(const bool there, batch.seek(row));
+    // The key of a tombstone has one more byte.
+    if (there && batch.key().starts_with(row.view())) batch.erase();
+    if (batch.exhausted()) break;
+  }
+  return pass_.next_removed == removed_.size();
 }
 
 void Compaction::deletions_committed() {
   committed_pass_ = pass_;
   if (!pass_.complete) return;
-  const KeyValueHash hash = pass_.hash->result();
+  const std::optional<RowHash> hash = pass_.hash;
+  removed_ = std::vector<Revision>();
   pass_ = {};
   committed_pass_ = {};
   std::vector<std::function<void()>> over;
   {
     std::lock_guard lock(mutex_);
-    if (jobs_.front().store_hash) views_.hashes().store(hash);
+    if (hash && jobs_.front().store_hash) views_.hashes().store(hash->result());
     finished_revision_ = jobs_.front().revision;
     jobs_.pop_front();
     ++finished_jobs_;

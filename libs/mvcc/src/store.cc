@@ -28,7 +28,8 @@ base::Result<> Store::compact(std::int64_t revision, std::uint64_t entry_index) 
   compaction_.schedule({.revision = revision,
                         .previous_revision = previous,
                         .entry_index = entry_index,
-                        .store_hash = compaction_.finished_revision() == previous});
+                        .store_hash = compaction_.finished_revision() == previous,
+                        .visits_all_rows = !hash_needed_ || hash_needed_()});
   return {};
 }
 

@@ -245,6 +245,26 @@ TEST_CASE("store: a compaction that a crash interrupts is taken up again") {
   CHECK(f.views->hashes().all()[0].compact_revision == 2'990);
 }
 
+TEST_CASE("store: a compaction without a hash visits only what it deletes, and leaves the same rows") {
+  StoreFixture hashed, quick;
+  quick.store->hash_compactions_if([] { return false; });
+  for (StoreFixture* f : {&hashed, &quick}) {
+    for (int i = 0; i < 5'000; ++i) f->put("k" + std::to_string(i), "v");
+    for (int i = 0; i < 5'000; i += 50) f->put("k" + std::to_string(i), std::string(3'000, 'w'));
+    CHECK(f->erase(KeyRange::interval("k10", "k11")) == 111);
+    CHECK(f->erase(KeyRange::single("k7")) == 1);
+    REQUIRE(f->compact(f->store->revision()));
+    f->commit();
+    while (f->store->step_compaction()) f->publish();
+    REQUIRE(f->step());  // one slice, of 1,000 rows
+    CHECK(f->store->compaction().idle() == (f == &quick));
+    f->finish_compactions();
+    CHECK(f->views->hashes().all().empty() == (f == &quick));
+  }
+  CHECK(quick.rows() == hashed.rows());
+  CHECK(HashKv(*quick.views, 0).run().value() == HashKv(*hashed.views, 0).run().value());
+}
+
 TEST_CASE("store: a pinned revision holds the job, not the compact revision") {
   StoreFixture f;
   for (int i = 0; i < 100; ++i) f.put("k" + std::to_string(i % 50), "v");

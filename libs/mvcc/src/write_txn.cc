@@ -53,11 +53,12 @@ void WriteTxn::put(base::BytesView key, base::BytesView value, std::int64_t leas
         {.revision = revision, .tombstone = false, .creates = !before, .key = key, .key_value = {row, size}});
 }
 
-void WriteTxn::tombstone(base::BytesView key) {
+void WriteTxn::tombstone(TreeIndex::Slot& slot, base::BytesView key) {
   const Revision revision{begin_ + 1, changes_};
   const KeyValue kv{.key = key, .value = {}};
   const std::size_t size = encoded_size(kv);
-  const bool existed = store_.index_->tombstone(key, revision, static_cast<std::uint32_t>(size));
+  store_.index_->find_next(slot, key);
+  const bool existed = store_.index_->tombstone(slot, revision, static_cast<std::uint32_t>(size));
   ETCDPP_ASSERT(existed, "a tombstone for a key that the same transaction found alive");
   auto& buffer = store_.backend_.buffer();
   encode(kv, buffer.begin_row(RowKeyBytes(revision, true), size));
@@ -90,9 +91,12 @@ std::int64_t WriteTxn::delete_range(const KeyRange& range) {
       ends.push_back(keys.size());
       if (ends.size() == kAtATime) break;
     }
+    if (more && deleted == 0 && store_.observer_)
+      store_.observer_->on_large_deletion(static_cast<std::size_t>(store_.index_->current().count(range, begin_ + 1)), keys.size() / kAtATime);
+    TreeIndex::Slot slot;
     std::size_t begin = 0;
     for (const std::size_t end : ends) {
-      tombstone(base::BytesView(keys).substr(begin, end - begin));
+      tombstone(slot, base::BytesView(keys).substr(begin, end - begin));
       from.assign(keys, begin, end - begin);
       begin = end;
     }

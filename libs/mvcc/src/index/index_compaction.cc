@@ -17,13 +17,15 @@ struct TreeIndex::Compaction {
   std::int64_t revision;
   base::Bytes& resume;
   std::size_t budget;
+  std::vector<Revision>* removed;
 };
 
 // What remains of `entry` after the compaction: the entry itself, a changed copy, or nothing. Replaced entries are
 // retired.
-KeyIndex* TreeIndex::compacted(KeyIndex* entry, std::int64_t revision) {
-  const auto cut = entry->cut(revision);
+KeyIndex* TreeIndex::compacted(KeyIndex* entry, Compaction& pass) {
+  const auto cut = entry->cut(pass.revision);
   if (cut.first == 0) return entry;
+  for (std::uint32_t i = 0; pass.removed && i < cut.first; ++i) pass.removed->push_back(entry->records()[i].revision());
   RevisionList* list = entry->count > 1 ? entry->many.list : nullptr;
   if (cut.first == entry->count) {
     if (list) retire(list, RevisionList::bytes(list->capacity), list->made_in);
@@ -66,7 +68,7 @@ IndexNode* TreeIndex::compact_leaf(IndexNode* node, Compaction& pass, bool bound
   node = writable(node);
   unsigned left = at;
   for (; at < node->count; ++at) {
-    if (KeyIndex* entry = compacted(node->keys[at], pass.revision)) node->keys[left++] = entry;
+    if (KeyIndex* entry = compacted(node->keys[at], pass)) node->keys[left++] = entry;
   }
   node->count = static_cast<std::uint16_t>(left);
   node->refresh_heads();
@@ -120,8 +122,8 @@ IndexNode* TreeIndex::compact_node(IndexNode* node, Compaction& pass, bool bound
   return node;
 }
 
-bool TreeIndex::compact(std::int64_t revision, base::Bytes& resume, std::size_t budget) {
-  Compaction pass{revision, resume, budget};
+bool TreeIndex::compact(std::int64_t revision, base::Bytes& resume, std::size_t budget, std::vector<Revision>* removed) {
+  Compaction pass{revision, resume, budget, removed};
   bool changed = false;
   root_ = compact_node(root_, pass, !resume.empty(), changed);
   const bool complete = pass.budget > 0;

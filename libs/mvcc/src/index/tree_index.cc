@@ -130,6 +130,17 @@ TreeIndex::Slot TreeIndex::find(base::BytesView key) const {
   return slot;
 }
 
+void TreeIndex::find_next(Slot& slot, base::BytesView key) const {
+  if (slot.depth_ != 0) {
+    auto& [leaf, position] = slot.path_[slot.depth_ - 1];
+    if (++position < leaf->count && leaf->keys[position]->key() == key) {
+      slot.entry_ = leaf->keys[position];
+      return;
+    }
+  }
+  slot = find(key);
+}
+
 IndexNode* TreeIndex::writable(IndexNode* node) {
   if (node->made_in == batch_) return node;
   const bool leaf = node->leaf();

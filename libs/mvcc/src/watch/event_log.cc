@@ -1,6 +1,7 @@
 #include <etcdpp/mvcc/event_log.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace etcdpp::mvcc {
 
@@ -42,14 +43,22 @@ EventLog::Reader::Place EventLog::Reader::want_all() {
 EventLog::EventLog(std::int64_t revision, const EventLogOptions& options)
     : options_(options), head_(revision), first_(revision + 1) {}
 
+// All clients wait while a deletion is applied. So its events get their memory at once, or are not collected if on_end() would
+// drop them.
+void EventLog::on_large_deletion(std::size_t keys, std::size_t key_bytes) {
+  constexpr std::size_t kEncodingBytes = 16, kPlaceBytes = 16;
+  too_large_ |= keys * (key_bytes + kEncodingBytes + kPlaceBytes) > options_.max_bytes;
+  if (!too_large_ && building_.empty()) building_.reserve(keys, keys * (key_bytes + kEncodingBytes));
+}
+
 void EventLog::on_change(const Change& change) {
-  building_.add(change.key, change.key_value, change.tombstone, change.creates);
+  if (!too_large_) building_.add(change.key, change.key_value, change.tombstone, change.creates);
 }
 
 void EventLog::on_end(std::int64_t main) {
   RevisionEvents events = building_.take(main);
   // The revision is too large to be kept. The log begins anew after it.
-  if (!events || events.memory_bytes() > options_.max_bytes) events = building_.take(main);
+  if (std::exchange(too_large_, false) || !events || events.memory_bytes() > options_.max_bytes) events = building_.take(main);
   ended_.push_back(std::move(events));
 }
 

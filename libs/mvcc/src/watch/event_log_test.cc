@@ -41,6 +41,23 @@ TEST_CASE("event log: events are encoded as mvccpb.Event and can be seen once pu
   CHECK(revisions(batch) == Revisions{2});
 }
 
+TEST_CASE("event log: a deletion that is announced as too large leaves a gap, and never a part of its events") {
+  FakeStore store({.max_bytes = 2000, .history_bytes = 2000});
+  EventLog::Batch batch;
+  store.log.on_large_deletion(10, 10);
+  store.put("a", "fits");
+  store.log.read(2, 9, 9, 99999, batch);
+  CHECK(revisions(batch) == Revisions{2});
+  store.log.on_change({.revision = {3, 0}, .tombstone = false, .creates = true, .key = "b", .key_value = "\x0a\x01" "b"});
+  store.log.on_large_deletion(1000, 10);
+  store.apply({{"a", std::nullopt}});
+  store.put("a", "fits again");
+  store.log.read(4, 9, 9, 99999, batch);
+  CHECK(batch.first == 4);
+  REQUIRE(revisions(batch) == Revisions{4});
+  CHECK(batch.revisions[0].size() == 1);
+}
+
 TEST_CASE("event log: what all hubs have taken goes first, the bound holds in any case") {
   FakeStore store({.max_bytes = 2000, .history_bytes = 600});
   FakeListener listener;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 #include <etcdpp/base/bytes.h>
@@ -26,6 +27,8 @@ class CommitObserver {
  public:
   virtual ~CommitObserver() = default;
 
+  /// Announces that the current transaction will delete so many keys, of about this size each.
+  virtual void on_large_deletion(std::size_t /*keys*/, std::size_t /*key_bytes*/) {}
   /// Reports a change of the current transaction. The sub revisions of its changes are 0, 1, 2…
   virtual void on_change(const Change& change) = 0;
   /// The transaction with main revision `main` is complete. It is not called for a transaction without changes.

@@ -28,8 +28,9 @@ inline constexpr base::BytesView kFinishedCompactRevKey = "finishedCompactRev";
 /// revision below N is pinned.
 ///
 /// The pass over the index is divided into slices between the batches of apply. When its result is published, the
-/// commit loop deletes all rows ≤ N that the index no longer contains, and hashes the rows that it sees. The last slice
-/// also writes finishedCompactRev.
+/// commit loop deletes all rows ≤ N that the index no longer contains, from the oldest on. It either visits all rows
+/// ≤ N and hashes them, or only those that the pass over the index has removed, whose list takes 16 bytes for each. The
+/// last slice also writes finishedCompactRev.
 ///
 /// Threads: the apply loop calls schedule, index_step and published; the commit loop calls the functions of
 /// DeletionSource; any thread may call when_idle and idle. Callbacks run in the commit loop, or directly in the
@@ -46,6 +47,8 @@ class Compaction final : public backend::DeletionSource {
     std::uint64_t entry_index = 0;
     /// Whether the previous compaction was finished, so that a hash can be stored.
     bool store_hash = false;
+    /// If this is false, it visits only the rows that it deletes, and stores no hash.
+    bool visits_all_rows = true;
   };
   void schedule(const Job& job);
 
@@ -75,17 +78,25 @@ class Compaction final : public backend::DeletionSource {
  private:
   enum class Phase { kNone, kIndex, kIndexDone, kRows };
 
+  /// These do one slice, and return true after the last one.
+  base::Result<bool> visit_all_rows(backend::DeletionBatch& batch, const Job& job, const IndexRoot& index);
+  base::Result<bool> visit_removed_rows(backend::DeletionBatch& batch);
+
   TreeIndex& index_;
   Views& views_;
   const std::uint64_t store_;
 
   // For the apply loop.
   base::Bytes resume_key_;
+  // The apply loop fills this in phase kIndex, and the commit loop uses it in phase kRows.
+  std::vector<Revision> removed_;
 
   // For the commit loop: the position of the pass over the rows, now and at the last committed slice.
   struct RowPass {
     base::Bytes next_row;
     std::optional<RowHash> hash;
+    std::size_t next_removed = 0;
+    std::size_t next_prefetched = 0;
     bool complete = false;
   };
   RowPass pass_;

@@ -81,6 +81,7 @@ class EventLog final : public CommitObserver {
   /// may have to exist before the store is restored. Then create it with 1, and call reset() afterwards.
   explicit EventLog(std::int64_t revision, const EventLogOptions& options = {});
 
+  void on_large_deletion(std::size_t keys, std::size_t key_bytes) override;
   void on_change(const Change& change) override;
   void on_end(std::int64_t main) override;
   /// Makes all completed transactions visible. `revision` is that of the published View.
@@ -124,6 +125,7 @@ class EventLog final : public CommitObserver {
   const EventLogOptions options_;
   // For the apply loop: the current transaction, and those of this batch.
   RevisionEventsBuilder building_;
+  bool too_large_ = false;
   std::vector<RevisionEvents> ended_;
   std::vector<std::uint64_t> key_hashes_;
 

@@ -58,6 +58,10 @@ class RevisionEventsBuilder {
  public:
   /// `key_value` is the encoded mvccpb.KeyValue of the event. Its first field is the key.
   void add(base::BytesView key, base::BytesView key_value, bool tombstone, bool creates);
+  void reserve(std::size_t events, std::size_t bytes) {
+    places_.reserve(events);
+    bytes_.reserve(bytes);
+  }
   bool empty() const { return places_.empty(); }
   /// The size of the events so far.
   std::size_t bytes() const { return bytes_.size(); }

@@ -74,6 +74,9 @@ class Store {
   /// for apply at once, and for readers with the next publish(). The old rows are deleted later. Returns kCompacted at
   /// or below the last compact revision, and kFutureRevision above the current revision.
   base::Result<> compact(std::int64_t revision, std::uint64_t entry_index);
+  /// compact() asks `needed` whether to compute the hash of the compaction. That takes a pass over all rows, while a
+  /// compaction without a hash reads only those that it deletes. By default, each one computes it.
+  void hash_compactions_if(std::function<bool()> needed) { hash_needed_ = std::move(needed); }
   /// Does a slice of a compaction's work on the index, if one is due. If it returns true, call publish(), and call it
   /// again when there is nothing more urgent.
   bool step_compaction(std::size_t budget = 2'000);
@@ -131,6 +134,7 @@ class Store {
   std::int64_t compact_revision_ = -1;
   const std::shared_ptr<TreeIndex> index_;  // shared, because readers may outlive the store
   Compaction compaction_;
+  std::function<bool()> hash_needed_;
   base::Bytes scratch_;  // an encoded tombstone event
   std::shared_ptr<const void> attachment_;
 };

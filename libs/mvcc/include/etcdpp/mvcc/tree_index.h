@@ -204,13 +204,16 @@ class TreeIndex {
 
   /// Finds the position of `key`.
   Slot find(base::BytesView key) const;
+  /// Moves a new `slot`, or that of the last change if it was a tombstone, to `key`. It is quicker than find() if that is
+  /// the next key of the index.
+  void find_next(Slot& slot, base::BytesView key) const;
   /// Adds a put at `revision`, which must be newer than the last change of the key. `slot` cannot be used again.
   void put(Slot& slot, base::BytesView key, Revision revision, std::uint32_t row_bytes);
   void put(base::BytesView key, Revision revision, std::uint32_t row_bytes) {
     Slot slot = find(key);
     put(slot, key, revision, row_bytes);
   }
-  /// Ends the generation of the key. Returns false if the key does not exist. `slot` cannot be used again.
+  /// Ends the generation of the key. Returns false if the key does not exist. Only find_next() can use `slot` again.
   bool tombstone(Slot& slot, Revision revision, std::uint32_t row_bytes);
   bool tombstone(base::BytesView key, Revision revision, std::uint32_t row_bytes) {
     Slot slot = find(key);
@@ -244,8 +247,8 @@ class TreeIndex {
 
   /// Compacts to `revision`, beginning at the key `resume`, until about `budget` keys with a history have been visited.
   /// Returns true when all are done. Otherwise, `resume` is where the next call continues. Between two calls, keys may
-  /// get changes that are newer than `revision`.
-  bool compact(std::int64_t revision, base::Bytes& resume, std::size_t budget);
+  /// get changes that are newer than `revision`. The revisions that it removes are appended to `removed`, unless that is null.
+  bool compact(std::int64_t revision, base::Bytes& resume, std::size_t budget, std::vector<Revision>* removed = nullptr);
 
   /// Ends the batch. `root` never changes from now on. `garbage` is what only older roots refer to.
   struct Published {
@@ -272,8 +275,8 @@ class TreeIndex {
   void insert(Slot& slot, KeyIndex* entry);
   void replace(Slot& slot, KeyIndex* entry);
   class Merge;
-  KeyIndex* compacted(KeyIndex* entry, std::int64_t revision);
   struct Compaction;
+  KeyIndex* compacted(KeyIndex* entry, Compaction& pass);
   IndexNode* compact_node(IndexNode* node, Compaction& pass, bool bounded, bool& changed);
   IndexNode* compact_leaf(IndexNode* node, Compaction& pass, bool bounded, bool& changed);
   void retire(void* memory, std::size_t bytes, std::uint64_t made_in);

@@ -50,7 +50,7 @@ class WriteTxn {
   std::int64_t end();
 
  private:
-  void tombstone(base::BytesView key);
+  void tombstone(TreeIndex::Slot& slot, base::BytesView key);
 
   Store& store_;
   const std::int64_t begin_;
