@@ -49,7 +49,8 @@ Raft::Raft(const Config& config)
       step_down_on_removal_(config.step_down_on_removal),
       vote_requests_wait_(config.async_storage_writes && config.vote_requests_wait_for_disk),
       asker_confirms_read_(config.asker_confirms_read),
-      silent_on_commit_(config.silent_on_commit) {
+      silent_on_commit_(config.silent_on_commit),
+      compacted_entries_(config.compacted_entries) {
   tracker_.max_inflight_messages = config.max_inflight_messages;
   tracker_.max_inflight_bytes = config.max_inflight_bytes;
 }

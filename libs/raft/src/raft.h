@@ -213,6 +213,7 @@ class Raft {
   const bool vote_requests_wait_;
   const bool asker_confirms_read_;
   const bool silent_on_commit_;
+  CompactedEntries* const compacted_entries_;
 };
 
 }  // namespace etcdpp::raft

@@ -38,16 +38,19 @@ bool Raft::maybe_send_append(NodeId to, bool send_if_empty) {
   if (!progress || progress->paused()) return false;
 
   const Index previous = progress->next - 1;
-  const auto previous_term = log_.term(previous);
-  // The entry before `next` is compacted. The follower needs a snapshot.
-  if (!previous_term) return maybe_send_snapshot(to, *progress);
-
-  std::vector<Entry> entries;
   // If the window is full, only an empty message is sent. It carries the commit index, and its answer opens the window
   // again.
-  if (progress->state != ProgressState::kReplicate || !progress->inflights.full()) {
-    if (!log_.entries(progress->next, max_message_size_, entries)) return maybe_send_snapshot(to, *progress);
+  const bool window_is_full = progress->state == ProgressState::kReplicate && progress->inflights.full();
+  std::optional<Term> previous_term;
+  std::vector<Entry> entries;
+  if (const auto in_log = log_.term(previous)) {
+    if (window_is_full || log_.entries(progress->next, max_message_size_, entries)) previous_term = *in_log;
+  } else if (compacted_entries_) {
+    previous_term = compacted_entries_->read(to, previous, max_message_size_, entries);
+    if (window_is_full) entries.clear();
   }
+  // The entry before `next` is compacted. The follower needs a snapshot.
+  if (!previous_term) return maybe_send_snapshot(to, *progress);
   if (entries.empty() && !send_if_empty) return false;
 
   const std::size_t count = entries.size();

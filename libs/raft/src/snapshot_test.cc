@@ -19,7 +19,8 @@ struct Transfer {
   Index sent = 0;
   int further_snapshots = 0;
 
-  Transfer() {
+  explicit Transfer(CompactedEntries* compacted = nullptr) {
+    cluster.configure = [=](Config& config) { config.compacted_entries = compacted; };
     std::vector<Peer> peers{{.id = 1}, {.id = 2}, {.id = 3}};
     for (const Peer& peer : peers) cluster.add(peer.id, peers);
     cluster.settle();
@@ -102,6 +103,30 @@ TEST_CASE("snapshot: the leader continues behind the snapshot that was sent, eve
     transfer.cluster.settle();
     transfer.check_caught_up();
   }
+}
+
+TEST_CASE("snapshot: compacted entries that the owner still has spare a second snapshot") {
+  struct Kept final : CompactedEntries {
+    std::optional<Term> read(NodeId, Index previous, std::uint64_t, std::vector<Entry>& out) override {
+      if (entries.empty() || entries.front().index != previous + 1) return std::nullopt;
+      if (fetched) out = entries;
+      return entries.front().term;
+    }
+    std::vector<Entry> entries;
+    bool fetched = false;
+  } kept;
+  Transfer transfer(&kept);
+  transfer.propose("late");
+  REQUIRE(transfer.cluster[1].storage->entries(transfer.sent + 1, transfer.sent + 2, kNoLimit, kept.entries));
+  transfer.compact();
+  transfer.arrive();
+  transfer.cluster[1].node->report_snapshot(3, true, transfer.sent);
+  transfer.cluster.tick(2);
+  CHECK(transfer.cluster[3].applied == Applied{"ab"});
+  kept.fetched = true;
+  transfer.cluster.tick(2);
+  CHECK(transfer.cluster[3].applied == Applied{"ab", "late"});
+  CHECK(transfer.further_snapshots == 0);
 }
 
 TEST_CASE("snapshot: a transfer that is reported as failed has arrived") {

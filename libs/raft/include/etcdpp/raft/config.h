@@ -11,6 +11,7 @@
 
 namespace etcdpp::raft {
 
+class CompactedEntries;
 class Storage;
 
 enum class ReadOnlyOption {
@@ -83,6 +84,8 @@ struct Config {
   /// whatever the storage says. Its storage may be empty, without a configuration: then do not call bootstrap(). A floor
   /// needs check_quorum or pre_vote, because without them a node does not tell its term to a leader of an older one.
   std::optional<Floor> floor{};
+  /// May be null. It must outlive the node.
+  CompactedEntries* compacted_entries = nullptr;
 
   /// Returns kBadConfig, with the reason as context.
   base::Result<> validate() const;

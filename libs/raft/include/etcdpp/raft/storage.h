@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -37,6 +38,18 @@ class Storage {
   /// The snapshot for a follower that is too far behind. kSnapshotTemporarilyUnavailable means that raft should ask
   /// again later.
   virtual base::Result<Snapshot> snapshot() = 0;
+};
+
+/// Committed entries before Storage::first_index() that a leader can still send, so that a follower needs no snapshot.
+///
+/// Threads: as for Storage.
+class CompactedEntries {
+ public:
+  virtual ~CompactedEntries() = default;
+  /// Returns the term of the entry `previous`, or nothing if the follower `to` needs a snapshot. The empty vector `out`
+  /// gets the entries after `previous` that fit into max_bytes, or one that is larger. It may stay empty while they are
+  /// being fetched; raft asks again, at the latest after the next heartbeat.
+  virtual std::optional<Term> read(NodeId to, Index previous, std::uint64_t max_bytes, std::vector<Entry>& out) = 0;
 };
 
 /// The size of an entry in raftpb's format, as etcd 3.7 proposes it: a normal entry has no type field. Size limits use
