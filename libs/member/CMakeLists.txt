@@ -11,7 +11,7 @@ etcdpp_add_library(member
     src/tasks/publisher.cc src/tasks/version_monitor.cc
     src/room/room_keeper.cc src/room/room_watch.cc
     src/loops/contradiction.cc
-    src/tasks/promise_keeper.cc
+    src/tasks/promise_keeper.cc src/loops/backlog.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::proto etcdpp::wal etcdpp::bolt etcdpp::backend etcdpp::mvcc
     etcdpp::exchange etcdpp::lease etcdpp::query etcdpp::state etcdpp::datadir etcdpp::repair etcdpp::messages
   PRIVATE_DEPS fmt::fmt)

@@ -8,6 +8,7 @@ etcdpp_add_long_test(tsan 90 [[scripts/test --under tsan -LE tidy]])
 # Simulations
 etcdpp_add_long_test(sim 7 [[ETCDPP_SIM=$BIN/etcdpp_sim tests/sim/run 10000]])
 etcdpp_add_long_test(sim_cluster 40 [[ETCDPP_SIM=$BIN/etcdpp_sim tests/sim/run 10000 1 --cluster]])
+etcdpp_add_long_test(sim_large 8 [[ETCDPP_SIM=$BIN/etcdpp_sim tests/sim/run 2000 1 --cluster --large]])
 etcdpp_add_long_test(sim_settings 4 [[ETCDPP_SIM=$BIN/etcdpp_sim tests/sim/run 1000 1 --different-settings]])
 etcdpp_add_long_test(sim_damage 3 [[ETCDPP_SIM=$BIN/etcdpp_sim tests/sim/run 2000 1 --damage]])
 etcdpp_add_long_test(sim_repairs 45 [[ETCDPP_SIM=$BIN/etcdpp_sim tests/sim/run 10000 1 --repairs]])

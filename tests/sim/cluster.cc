@@ -48,6 +48,7 @@ Cluster::Cluster(const Options& options)
   if (options.repairs) plan_damage(options.seed, tuning_, faults_);
   tuning_.member.bug = options.bug;
   tuning_.member.users = options.users;
+  tuning_.member.large = options.large;
   tuning_.machines = std::min(tuning_.machines, options.reduction.machines);
   tuning_.requests = world_.requests_left = std::min(tuning_.requests, options.reduction.requests);
   world_.history.most_drift_ppm = tuning_.most_drift_ppm;

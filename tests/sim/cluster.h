@@ -42,6 +42,8 @@ class Cluster {
     std::vector<Fault::Kind> only{};
     /// Files are damaged, and the members repair themselves (plan_damage).
     bool repairs = false;
+    /// See Tuning::large.
+    bool large = false;
   };
   explicit Cluster(const Options& options);
   ~Cluster();

@@ -116,6 +116,7 @@ Repairs::Opened Machine::open(const std::optional<server::Joining>& joining) {
                                   .memory_snapshot_entries = tuning_.memory_snapshot_entries,
                                   .event_log = event_log_options(tuning_.member),
                                   .copy_pace = {.slice_bytes = tuning_.member.copy_bytes, .log_is_slow = {}}};
+  if (tuning_.member.large) options.large = {.store = {}, .held_bytes = 0};
   return server::Member::open(std::move(options));
 }
 

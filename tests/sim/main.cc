@@ -25,6 +25,7 @@ constexpr std::string_view kUsage =
     "       etcdpp_sim --failover [--seeds N] [--from S]    compares the fast failover with the ordinary election, at round trips from 1 to 400 ms\n"
     "  --cluster         runs with clusters of up to seven members, and not with one member\n"
     "  --different-settings  the same, but each member has settings of its own, and gets others at each start\n"
+    "  --large           the members compact and catch up as with a large database\n"
     "  --users           the clients also change users and roles, and write as several users\n"
     "  --damage          with one member: its log is damaged before some starts, and values contain copies of it\n"
     "  --repairs         clusters of three and five members whose files are damaged, and who repair themselves\n"
@@ -49,6 +50,7 @@ struct Arguments {
   bool shrink = false;
   bool different_settings = false;
   bool users = false;
+  bool large = false;
   bool damage = false;
   bool repairs = false;
   std::vector<sim::Fault::Kind> only{};
@@ -80,12 +82,13 @@ Arguments parse(int argc, char** argv) {
       (name == "--users" ? arguments.users : arguments.damage) = true;
       continue;
     }
-    if (name == "--failover") {
-      arguments.failover = true;
+    if (name == "--failover" || name == "--large") {
+      (name == "--large" ? arguments.large : arguments.failover) = true;
       continue;
     }
     if (name == "--different-settings" || name == "--repairs") {
-      arguments.cluster = (name == "--repairs" ? arguments.repairs : arguments.different_settings) = true;
+      (name == "--repairs" ? arguments.repairs : arguments.different_settings) = true;
+      arguments.cluster = true;
       continue;
     }
     if (++i == argc) refuse(std::string(name) + " needs a value, or is no flag");
@@ -136,9 +139,9 @@ std::string commit() {
 }
 
 sim::Outcome run(const Arguments& arguments, std::uint64_t seed, const std::string& directory) {
-  if (!arguments.cluster) return sim::Simulation({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug, .users = arguments.users, .damage = arguments.damage}).run();
+  if (!arguments.cluster) return sim::Simulation({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug, .users = arguments.users, .damage = arguments.damage, .large = arguments.large}).run();
   return sim::Cluster({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug, .reduction = arguments.reduction,
-                       .different_settings = arguments.different_settings, .users = arguments.users, .only = arguments.only, .repairs = arguments.repairs}).run();
+                       .different_settings = arguments.different_settings, .users = arguments.users, .only = arguments.only, .repairs = arguments.repairs, .large = arguments.large}).run();
 }
 
 sim::Reduction smaller(const Arguments& arguments, std::uint64_t seed, const std::string& directory) {
@@ -161,6 +164,7 @@ void print_violations(const Arguments& arguments, std::uint64_t seed, const sim:
   if (arguments.damage) flags += " --damage";
   if (arguments.repairs) flags += " --repairs";
   if (arguments.users) flags += " --users";
+  if (arguments.large) flags += " --large";
   if (!arguments.bug_name.empty()) flags += " --bug " + arguments.bug_name;
   std::printf("  see it again: etcdpp_sim%s\n", flags.c_str());
   std::fflush(stdout);

@@ -35,6 +35,7 @@ Simulation::Simulation(const Options& options)
       watchers_(tuning_, random_, clock_, history_, trace_) {
   tuning_.bug = options.bug;
   tuning_.users = options.users;
+  tuning_.large = options.large;
   config_.data_dir = options.directory + "/data";
   config_.heartbeat_interval = milliseconds(100);
   config_.snapshot_count = tuning_.snapshot_count;
@@ -140,6 +141,7 @@ bool Simulation::open(bool may_refuse) {
                                   .wal_segment_size = tuning_.segment_size,
                                   .event_log = event_log_options(tuning_),
                                   .copy_pace = {.slice_bytes = tuning_.copy_bytes, .log_is_slow = {}}};
+  if (tuning_.large) options.large = {.store = {}, .held_bytes = 0};
   auto opened = server::Member::open(std::move(options));
   if (!opened) {
     trace_.line("member does not open");

@@ -36,6 +36,8 @@ class Simulation {
     bool users = false;
     /// The log is damaged before some starts, and values contain copies of it.
     bool damage = false;
+    /// See Tuning::large.
+    bool large = false;
   };
   explicit Simulation(const Options& options);
   ~Simulation();

@@ -18,6 +18,8 @@ struct Tuning {
 
   Bug bug = Bug::kNone;
   bool users = false;  ///< The clients also change users and roles, and write as several users.
+  /// The members work as for a large database: compactions have no hash, and entries after a snapshot come from segments.
+  bool large = false;
   std::uint64_t clients;
   std::uint64_t requests;  ///< In all lives together.
   std::uint64_t lives;     ///< How often the member is started before its last life, which has no faults.

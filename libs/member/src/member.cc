@@ -27,6 +27,10 @@ constexpr std::uint64_t kUnappliedBytes = 1u << 30;
 constexpr base::Duration kRemovalPause = std::chrono::seconds(1);
 /// As in etcd: how long a call about leases waits until all committed entries are applied.
 constexpr base::Duration kApplyWait = std::chrono::seconds(1);
+/// The limit for entries on their way to one follower. The transport would drop messages at twice as much.
+constexpr std::uint64_t kInflightBytes = 32u << 20;
+/// After a snapshot, a follower may lack entries of this size, or of the size of the database if that is more.
+constexpr std::uint64_t kLeastBacklogBytes = 1u << 30;
 constexpr std::uint64_t kRoomForSnapshotFile = 256u << 10;
 
 raft::Config raft_config(const config::Config& c, std::uint64_t id, raft::MemoryStorage& storage, base::Logger& logger,
@@ -51,6 +55,7 @@ raft::Config raft_config(const config::Config& c, std::uint64_t id, raft::Memory
   config.asker_confirms_read = true;
   config.silent_on_commit = true;
   config.max_uncommitted_entries_size = kUnappliedBytes;
+  config.max_inflight_bytes = kInflightBytes;
   return config;
 }
 
@@ -144,11 +149,20 @@ base::Result<> Member::assemble(Bootstrapped boot) {
 base::Result<> Member::assemble_raft_loop(std::uint64_t applied) {
   const config::Config& config = options_.config;
   raft_logger_ = std::make_unique<config::NamedLogger>(options_.logger, "raft");
-  ETCDPP_ASSIGN(raft::RawNode raw, raft::RawNode::create(raft_config(config, boot_.member_id, *boot_.raft_storage, *raft_logger_, options_.seed, applied, boot_.promises->promises()->floor)));
+  holds_ = std::make_unique<TransferHolds>(TransferHolds::Options{
+      .segments = {options_.env, config.effective_wal_dir(), options_.run_slowly},
+      .logger = options_.logger,
+      .memory_bytes = options_.large.held_bytes,
+      .most_bytes = [this] { return std::max(kLeastBacklogBytes, backend()->sizes().live); },
+  });
+  raft::Config settings = raft_config(config, boot_.member_id, *boot_.raft_storage, *raft_logger_, options_.seed, applied, boot_.promises->promises()->floor);
+  settings.compacted_entries = holds_.get();
+  ETCDPP_ASSIGN(raft::RawNode raw, raft::RawNode::create(settings));
   if (!boot_.bootstrap_peers.empty()) ETCDPP_TRY(raw.bootstrap(boot_.bootstrap_peers));
 
   RaftLoop::Ports raft_ports{
       .peers = peers(),
+      .holds = *holds_,
       .waiters = waiters_,
       .read_indexer = *read_indexer_,
       .member = state_,
@@ -358,10 +372,20 @@ std::shared_ptr<AppliedState> Member::use(std::shared_ptr<AppliedState> state) {
   commits.set_reserve({.least_bytes = options_.reserve_bytes,
                        .coming_bytes = [this] { return cluster().coming_bytes(); },
                        .must_wait = [this] { return room_keeper_->log_goes_first(); }});
+  it.store.hash_compactions_if([this, &it] { return compaction_needs_hash(it); });
   commit_report_.begin(it);
   lessor_.use(it.lessor);
   committer_.use({state, it.backend.get()});
   return present_.replace(std::move(state));
+}
+
+// A leader of etcd may compare the hashes of compactions, and would skip a member without them silently.
+bool Member::compaction_needs_hash(const AppliedState& state) {
+  if (options_.config.feature_gates.compact_hash_check) return true;
+  for (const auto& [id, member] : state.membership.members())
+    if (id != state_.member_id && peers().may_be_etcd(id)) return true;
+  const mvcc::RangeSize size = state.store.applied_index().size(mvcc::KeyRange::all(), state.store.revision());
+  return size.keys < options_.large.store.keys && size.framed_bytes < options_.large.store.framed_bytes;
 }
 
 void Member::assemble_snapshot_installer() {
@@ -553,6 +577,8 @@ void Member::close() {
     if (!did && !*committed) break;
   }
   if (!failure_.failed()) done(wal_loop_->log().close(), "write-ahead log failed");
+  // The page cache would hide from the next start what the scrub has found on the disk.
+  if (!failure_.failed() && !state_.damaged) backend()->note_clean_stop();
 }
 
 void Member::led_first_entry(std::uint64_t term) {
@@ -561,6 +587,6 @@ void Member::led_first_entry(std::uint64_t term) {
   version_monitor_->look_at_versions();
 }
 
-void Member::purge(std::size_t segments) { snapshotter_->purge(segments); }
+void Member::purge(std::size_t segments) { snapshotter_->purge(segments == 0 ? 0 : std::max(segments, holds_->segments_to_keep())); }
 
 }  // namespace etcdpp::server

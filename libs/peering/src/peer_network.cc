@@ -198,6 +198,7 @@ void PeerNetwork::membership_changed(const Membership& membership) {
 std::optional<base::Instant> PeerNetwork::active_since(raft::NodeId id) const { return transport_ ? transport_->active_since(id) : std::nullopt; }
 base::Duration PeerNetwork::round_trip(raft::NodeId id) const { return transport_ ? transport_->round_trip(id) : base::Duration{}; }
 bool PeerNetwork::lacks_users(raft::NodeId id) const { return transport_ && transport_->lacks_users(id); }
+bool PeerNetwork::may_be_etcd(raft::NodeId id) const { return !transport_ || transport_->form_taken_by(id) != transport::DatabaseForm::kRows; }
 void PeerNetwork::tell_room(Room room) {
   if (transport_) ask_others(room_news(member_->state().member_id, room), kRoomPatience, [](const PeerAnswers&) {});
 }

@@ -11,8 +11,9 @@ namespace etcdpp::server {
 
 namespace {
 
-/// The pause after each exchange::Export::kPaceBytes while the log is slow.
-constexpr base::Duration kPauseOfSlowLog = std::chrono::milliseconds(5);
+/// The pause after each exchange::Export::kPaceBytes while the log is slow. It is short, because the entries that the member
+/// lacks pile up during the transfer.
+constexpr base::Duration kPauseOfSlowLog = std::chrono::milliseconds(1);
 
 }  // namespace
 

@@ -1,8 +1,10 @@
 #include <etcdpp/state/applied_state.h>
 
+#include <algorithm>
 #include <utility>
 
 #include <etcdpp/base/bytes.h>
+#include <etcdpp/base/processors.h>
 #include <etcdpp/base/worker.h>
 #include <etcdpp/state/cluster_version.h>
 #include <etcdpp/state/errc.h>
@@ -14,6 +16,9 @@ namespace etcdpp::server {
 namespace {
 
 using backend::Bucket;
+
+/// Rows enter the key index one after the other, so further threads would only wait.
+constexpr unsigned kMostVerifyingThreads = 16;
 
 lease::LessorOptions lessor_options(const config::Config& config) {
   lease::LessorOptions options;
@@ -40,7 +45,12 @@ backend::Options database_options(const AppliedStateOptions& o) {
   options.batch_limit = o.config.effective_backend_batch_limit();
   options.deletion_rows = o.config.effective_compaction_batch_limit();
   options.deletion_pause = o.config.effective_compaction_sleep_interval();
+  if (o.threads) options.verifying_threads = std::min(base::usable_processors(), kMostVerifyingThreads);
   return options;
+}
+
+mvcc::Restoration begin_restoration(const AppliedStateOptions& options) {
+  return mvcc::Restoration(options.threads ? std::make_unique<base::Worker>("restore") : nullptr);
 }
 
 AppliedState::AppliedState(std::unique_ptr<backend::Backend> opened, const AppliedStateOptions& options)
@@ -53,10 +63,18 @@ AppliedState::AppliedState(std::unique_ptr<backend::Backend> opened, const Appli
       users(*backend, store) {}
 
 base::Result<std::unique_ptr<AppliedState>> AppliedState::open(const AppliedStateOptions& options) {
+  return open(options, database_options(options), begin_restoration(options));
+}
+
+base::Result<std::unique_ptr<AppliedState>> AppliedState::open_just_written(const AppliedStateOptions& options, mvcc::Restoration&& keys) {
+  backend::Options database = database_options(options);
+  database.just_written = true;
+  return open(options, database, std::move(keys));
+}
+
+base::Result<std::unique_ptr<AppliedState>> AppliedState::open(const AppliedStateOptions& options, const backend::Options& database, mvcc::Restoration&& keys) {
   // The keys enter the index in the same pass that verifies the database.
-  mvcc::Restoration keys(options.threads ? std::make_unique<base::Worker>("restore") : nullptr);
-  ETCDPP_ASSIGN(auto opened, backend::Backend::open(database_options(options),
-                                                    [&keys](base::BytesView key, base::BytesView value) { return keys.add(key, value); }));
+  ETCDPP_ASSIGN(auto opened, backend::Backend::open(database, [&keys](base::BytesView key, base::BytesView value) { return keys.add(key, value); }));
   keys.end();
   std::unique_ptr<AppliedState> state(new AppliedState(std::move(opened), options));
   ETCDPP_TRY(state->load(std::move(keys), options.logger));

@@ -114,7 +114,7 @@ void RaftLoop::handle_ready(raft::Ready ready) {
     else to_peers.push_back(std::move(message));
   }
   for (const raft::Message& message : to_peers)
-    if (message.type == raft::MessageType::kSnap) holds_.begin(message.to, message.snapshot->metadata.index);
+    if (message.type == raft::MessageType::kSnap) ports_.holds.begin(message.to, message.snapshot->metadata.index);
   if (ports_.member.is_leader()) ETCDPP_FAILPOINT("raftBeforeLeaderSend");
   if (!ports_.member.is_leader()) ETCDPP_FAILPOINT("raftBeforeFollowerSend");
   if (!to_peers.empty()) ports_.peers.send(std::move(to_peers));
@@ -124,8 +124,8 @@ void RaftLoop::handle_ready(raft::Ready ready) {
     // Raft prefers its own unstable entries, so it is harmless that these are here early.
     if (append->snapshot) static_cast<void>(storage_->apply_snapshot({.metadata = append->snapshot->metadata}));
     // The leader checks at each append who has caught up. Otherwise it would keep entries for a follower that fails soon after.
-    holds_.release(node_.raw().applied(), [this](raft::NodeId id) { return match_of(id); });
-    holds_.appended(raft::payload_size(append->entries));
+    ports_.holds.release(node_.raw().applied(), [this](raft::NodeId id) { return match_of(id); });
+    ports_.holds.appended(raft::payload_size(append->entries));
     if (const auto appended = storage_->append(append->entries); !appended) {
       ports_.failure.report("raft log in memory has a gap", appended.error());
       return;
@@ -315,7 +315,7 @@ void RaftLoop::offer_snapshot(raft::Message message, std::move_only_function<voi
 }
 
 void RaftLoop::snapshot_sent(raft::NodeId to, bool sent, raft::Index index) {
-  node_.run([this, to, sent, index] { holds_.end(to, sent, index); });
+  node_.run([this, to, sent, index] { ports_.holds.end(to, sent, index); });
   node_.report_snapshot(to, sent, index);
 }
 
@@ -328,10 +328,7 @@ void RaftLoop::compact_now(std::uint64_t index, std::uint64_t catchup) {
   // database already has.
   index = std::min(index, node_.raw().applied());
   if (index <= catchup) return;
-  std::vector<raft::NodeId> given_up;
-  const std::uint64_t to = holds_.limit(index - catchup, [this](raft::NodeId id) { return match_of(id); }, given_up);
-  for (const raft::NodeId id : given_up)
-    ports_.logger.warn("a member takes so long to install a snapshot that it will need another one", {{"remote-peer-id", base::hex(id)}});
+  const std::uint64_t to = ports_.holds.limit(index - catchup, [this](raft::NodeId id) { return match_of(id); }, *storage_);
   if (to <= compacted_to_ || to < storage_->first_index()) return;
   // The metadata of this snapshot go into a MsgSnap. Its body is newer (Peers::send).
   if (!storage_->create_snapshot(index, nullptr, {})) return;

@@ -2,10 +2,15 @@
 
 #include <utility>
 
+#include <etcdpp/base/slow_disk.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/failure.h>
 
 namespace etcdpp::server {
+
+base::Duration hash_patience(const config::Config& config, const Storage& storage) {
+  return config.request_timeout() + base::slow_disk_time(storage.sizes().live);
+}
 
 void KeyHasher::hash(std::int64_t revision, base::Executor& home, Done<Hash> done) const {
   struct Job {

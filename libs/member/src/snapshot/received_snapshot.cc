@@ -87,6 +87,13 @@ base::Result<> ReceivedSnapshot::begin_database() {
   return {};
 }
 
+base::Result<> ReceivedSnapshot::add_row(backend::Bucket bucket, base::BytesView key, base::BytesView value) {
+  if (bucket == backend::Bucket::kKey) {
+    if (const auto indexed = keys_.add(key, value); !indexed) return refused(indexed.error().message());
+  }
+  return fresh_->add(bucket, key, value);
+}
+
 bool ReceivedSnapshot::is_lack_of_room(const base::Error& error) {
   return error.code == backend::Errc::kNoSpace || base::is_no_space(error);
 }
@@ -106,7 +113,7 @@ base::Result<> ReceivedSnapshot::take(base::BytesView bytes) {
   } else {
     const auto add = [this](backend::Bucket bucket, base::BytesView key, base::BytesView value) -> base::Result<> {
       ETCDPP_TRY(check_.add(bucket, key, value));
-      return fresh_->add(bucket, key, value);
+      return add_row(bucket, key, value);
     };
     ETCDPP_TRY(explained(decoder_.feed(bytes, add)));
   }
@@ -159,7 +166,7 @@ base::Result<> ReceivedSnapshot::convert() {
       checked_ = copied;
       ETCDPP_TRY(may_continue());
     }
-    return fresh_->add(bucket, key, value);
+    return add_row(bucket, key, value);
   };
   return import->copy_to(add);
 }
@@ -171,6 +178,6 @@ base::Result<> ReceivedSnapshot::check(const exchange::EtcdFacts& facts) const {
   return {};
 }
 
-base::Result<std::unique_ptr<AppliedState>> ReceivedSnapshot::open() const { return AppliedState::open(options_); }
+base::Result<std::unique_ptr<AppliedState>> ReceivedSnapshot::open() { return AppliedState::open_just_written(options_, std::move(keys_)); }
 
 }  // namespace etcdpp::server

@@ -85,7 +85,7 @@ class Member final {
     backend::CopyPace copy_pace{};
     /// Runs something that takes long in another thread, or not at all. Without it, the member does it at once.
     std::function<void(std::move_only_function<void()> what)> run_slowly{};
-    /// Whether open() may use a second thread.
+    /// Whether open() may use further threads.
     bool threads = false;
     /// Hears of logins, and of all that ends them. It may be null, and must outlive the member.
     auth::Logins* logins = nullptr;
@@ -93,6 +93,14 @@ class Member final {
     std::uint64_t reserve_bytes = 0;
     /// Called in the task loop when MemberState::room has changed.
     std::function<void(RoomFacts)> on_room{};
+    /// From which sizes on the member works as for a large database. The simulator sets them to 0.
+    struct Large {
+      /// With so many keys or bytes of rows, a compaction reads only the rows that it deletes, unless its hash is needed.
+      mvcc::RangeSize store{.keys = 1'000'000, .framed_bytes = 1'000'000'000};
+      /// See TransferHolds::Options::memory_bytes.
+      std::uint64_t held_bytes = 128u << 20;
+    };
+    Large large{};
   };
 
   /// Creates a new member, or opens the one in the data directory. Errors are single lines that say what to do.
@@ -190,6 +198,7 @@ class Member final {
   /// What is due at a tick. `now` is the time of the tick.
   void run_due(base::Instant now);
   void compact_history();
+  bool compaction_needs_hash(const AppliedState& state);
   /// Destroys something large where nobody waits for it.
   void dispose(std::shared_ptr<const void> large);
   /// Makes `state` the present one, and returns the old one.
@@ -214,6 +223,7 @@ class Member final {
   TaskLoop tasks_;
   std::unique_ptr<RequestIdGenerator> ids_;
   std::unique_ptr<ReadIndexer> read_indexer_;
+  std::unique_ptr<TransferHolds> holds_;
   std::unique_ptr<RaftLoop> raft_loop_;
   std::unique_ptr<Proposer> proposer_;
   std::unique_ptr<mvcc::EventLog> event_log_;

@@ -36,7 +36,7 @@ struct AppliedStateOptions {
   SharedLessor& lessor;
   /// Is told about every change of a key: the event log. May be null.
   mvcc::CommitObserver* observer = nullptr;
-  /// Whether a second thread may build the key index meanwhile.
+  /// Whether further threads may verify the database and build the key index.
   bool threads = false;
   /// For a received snapshot: its file, and the present database (see backend::Options).
   std::string database_file = backend::kDatabaseFile;
@@ -45,6 +45,9 @@ struct AppliedStateOptions {
 
 /// How the database is opened, according to the configuration.
 backend::Options database_options(const AppliedStateOptions& options);
+
+/// An empty key index, for the rows of that database.
+mvcc::Restoration begin_restoration(const AppliedStateOptions& options);
 
 /// Everything that the applied entries have made: the database, and what is kept in memory of it.
 ///
@@ -59,6 +62,8 @@ struct AppliedState {
   /// Opens the database, and reads all of it once. A new database is created if there is none. Errors are single lines
   /// that name the file, see backend::Errc and mvcc::Errc.
   static base::Result<std::unique_ptr<AppliedState>> open(const AppliedStateOptions& options);
+  /// Opens a database that this process has just written, without reading it again. `keys` has got all of its rows.
+  static base::Result<std::unique_ptr<AppliedState>> open_just_written(const AppliedStateOptions& options, mvcc::Restoration&& keys);
   AppliedState(const AppliedState&) = delete;
   AppliedState& operator=(const AppliedState&) = delete;
 
@@ -80,6 +85,7 @@ struct AppliedState {
 
  private:
   AppliedState(std::unique_ptr<backend::Backend> opened, const AppliedStateOptions& options);
+  static base::Result<std::unique_ptr<AppliedState>> open(const AppliedStateOptions& options, const backend::Options& database, mvcc::Restoration&& keys);
   base::Result<> load(mvcc::Restoration&& keys, base::Logger& logger);
   base::Result<> load_small_buckets();
 };

@@ -47,6 +47,8 @@ class Peers {
   virtual base::Duration round_trip(raft::NodeId) const { return {}; }
   /// Whether the other member is known to be a release of etcdpp that stops at a change of users or roles.
   virtual bool lacks_users(raft::NodeId) const { return false; }
+  /// Whether the other member is etcd, or has not been heard of since this one started.
+  virtual bool may_be_etcd(raft::NodeId) const { return false; }
   /// Tells all other members how much room this one has (Member::heard_of_room). The message may be lost.
   virtual void tell_room(Room) {}
   /// Steps the raft loop at this time, which replaces that of the call before. The default leaves it to the next tick.

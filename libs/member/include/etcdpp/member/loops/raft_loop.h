@@ -30,6 +30,7 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
  public:
   struct Ports {
     Peers& peers;
+    TransferHolds& holds;
     Waiters& waiters;
     ReadIndexer& read_indexer;
     MemberState& member;
@@ -129,7 +130,6 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
   WalLoop* wal_ = nullptr;
   ApplyLoop* apply_ = nullptr;
   AnswerBatch answers_;
-  TransferHolds holds_;
   Standstill standstill_;
   Succession succession_;
   UnsentProposals unsent_;

@@ -8,6 +8,9 @@
 
 namespace etcdpp::server {
 
+/// How long another member may need for its HashKV: the timeout of a request, and the time to read the database.
+base::Duration hash_patience(const config::Config& config, const Storage& storage);
+
 /// Computes HashKV for clients, for other members and for the corruption checks.
 ///
 /// It runs in slices, which take turns with other long reads. Threads: any. Ownership: everything that it refers to must outlive it,
@@ -22,6 +25,7 @@ class KeyHasher {
 
   /// `revision` 0 means the current one. `done` runs in `home`. The errors are those of mvcc::HashKv, and kTooManyRequests.
   void hash(std::int64_t revision, base::Executor& home, Done<Hash> done) const;
+  base::Duration patience() const { return hash_patience(basics_.config, storage_); }
 
  private:
   const Basics basics_;

@@ -23,12 +23,12 @@ namespace etcdpp::server {
 ///     ETCDPP_ASSIGN(auto received, ReceivedSnapshot::begin(options, present, cluster_id, metadata, form));
 ///     while (…) ETCDPP_TRY(received->write(bytes));
 ///     ETCDPP_TRY(received->finish());                     // member/etcdpp/received-<index>.lmdb is durable
-///     ETCDPP_ASSIGN(auto next, received->open());         // reads it all, and builds the key index
+///     ETCDPP_ASSIGN(auto next, received->open());
 ///     // Raft hears of the snapshot only now. If it accepts: received->keep(), then the marker in the log, and then
 ///     // next->backend->replace(*present->backend).
 ///
-/// Rows go into the new database as they arrive. A bbolt file, which a real etcd sends, goes into a file in member/snap
-/// first, and finish() converts it.
+/// Rows go into the new database and its key index as they arrive. A bbolt file, which a real etcd sends, goes into a
+/// file in member/snap first, and finish() converts it.
 ///
 /// Each step may take minutes, so call them in a thread that may be slow. There may be only one such object at a time.
 /// Threads: everything up to finish() in one thread, and so the destructor if finish() was not called, because LMDB binds a
@@ -53,7 +53,8 @@ class ReceivedSnapshot {
   base::Result<> write(base::BytesView bytes);
   /// The body is complete. Checks that it belongs to the metadata, and completes the database.
   base::Result<> finish();
-  base::Result<std::unique_ptr<AppliedState>> open() const;
+  /// Call it once, after finish().
+  base::Result<std::unique_ptr<AppliedState>> open();
   /// The database stays. Call this before the log gets the marker of the snapshot, because the next start then needs the
   /// file.
   void keep() { kept_ = true; }
@@ -86,6 +87,7 @@ class ReceivedSnapshot {
   base::Result<> may_continue() const;
   base::Result<> check(const exchange::EtcdFacts& facts) const;
   base::Result<> begin_database();
+  base::Result<> add_row(backend::Bucket bucket, base::BytesView key, base::BytesView value);
   base::Result<> convert();
 
   AppliedStateOptions options_;
@@ -95,6 +97,7 @@ class ReceivedSnapshot {
   std::uint64_t written_ = 0;
   std::uint64_t checked_ = 0;  // the free space was checked after so many bytes
   std::unique_ptr<backend::FreshDatabase> fresh_;
+  mvcc::Restoration keys_ = begin_restoration(options_);
   bool database_exists_ = false;  // or a part of it
   bool kept_ = false;
   bool lacked_room_ = false;
