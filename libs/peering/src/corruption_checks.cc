@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <etcdpp/member/member.h>
@@ -35,6 +36,15 @@ std::optional<PeerHash> read_hash(const PeerAnswer& answer) {
                   header != document.end() && header->is_object() ? number(*header, "revision") : 0};
 }
 
+std::optional<std::string> why_not_comparable(const mvcc::KeyValueHash& own, const PeerAnswer* answer) {
+  constexpr std::size_t kLongestQuote = 200;
+  if (answer == nullptr) return "it cannot be reached, or has not answered in time";
+  const auto hash = read_hash(*answer);
+  if (!hash) return fmt::format("it has answered with status {}: {}", answer->status, answer->body.substr(0, kLongestQuote));
+  if (hash->of_keys.compact_revision == own.compact_revision) return std::nullopt;
+  return fmt::format("its hash is for compact revision {}, and this member's for {}", hash->of_keys.compact_revision, own.compact_revision);
+}
+
 std::vector<raft::NodeId> minority_of(raft::NodeId self, const mvcc::KeyValueHash& own, const PeerHashes& others, std::size_t members) {
   std::map<std::uint32_t, std::vector<raft::NodeId>> by_hash{{own.hash, {self}}};
   for (const auto& [id, other] : others)
@@ -50,25 +60,34 @@ std::vector<raft::NodeId> minority_of(raft::NodeId self, const mvcc::KeyValueHas
   return decided ? wrong : std::vector{raft::kNone};
 }
 
-CorruptionChecks::Clock::Clock(net::IoThread& thread, base::Duration interval, std::function<void()> what)
+CorruptionChecks::Clock::Clock(net::IoThread& thread, base::Duration interval, std::function<void(const Running&)> what)
     : thread_(thread), interval_(interval), what_(std::move(what)) {
   thread_.arm(*this, thread_.clock().now() + interval_);
 }
 
 void CorruptionChecks::Clock::on_timer() {
   thread_.arm(*this, thread_.now() + interval_);
-  what_();
+  if (!running_.expired()) return;
+  const Running running = std::make_shared<bool>();
+  running_ = running;
+  what_(running);
 }
 
 CorruptionChecks::CorruptionChecks(Member& member, PeerNetwork& network, net::IoThread& thread, const KeyHasher& hasher)
     : member_(member), network_(network), thread_(thread), hasher_(hasher) {
   const config::Config& config = member.config();
-  if (config.corrupt_check_time > base::Duration{}) present_clock_.emplace(thread, config.corrupt_check_time, [this] { compare_present(); });
-  if (config.feature_gates.compact_hash_check) compaction_clock_.emplace(thread, config.compact_hash_check_time, [this] { compare_compactions(); });
+  if (config.corrupt_check_time > base::Duration{}) present_clock_.emplace(thread, config.corrupt_check_time, [this](const Running& running) { compare_present(running); });
+  if (config.feature_gates.compact_hash_check) compaction_clock_.emplace(thread, config.compact_hash_check_time, [this](const Running& running) { compare_compactions(running); });
 }
 
-void CorruptionChecks::ask_others(std::int64_t revision, std::move_only_function<void(PeerHashes)> then) {
-  network_.ask_others(hash_question(revision), member_.config().request_timeout(), [then = std::move(then)](const PeerAnswers& answers) mutable {
+void CorruptionChecks::ask_others(const mvcc::KeyValueHash& own, std::move_only_function<void(PeerHashes)> then) {
+  network_.ask_others(hash_question(own.revision), hasher_.patience(), [this, own, then = std::move(then)](const PeerAnswers& answers) mutable {
+    const auto facts = member_.facts();
+    for (const auto& [id, record] : facts->membership.members()) {
+      const auto why = why_not_comparable(own, answers.contains(id) ? &answers.at(id) : nullptr);
+      if (why && id != member_.state().member_id)
+        member_.basics().logger.warn("failed to compare the keys with another member", {{"remote-peer-id", base::hex(id)}, {"revision", own.revision}, {"error", *why}});
+    }
     PeerHashes hashes;
     for (const auto& [id, answer] : answers)
       if (const auto hash = read_hash(answer)) hashes[id] = *hash;
@@ -76,17 +95,17 @@ void CorruptionChecks::ask_others(std::int64_t revision, std::move_only_function
   });
 }
 
-void CorruptionChecks::compare_present() {
+void CorruptionChecks::compare_present(const Running& running) {
   if (!member_.state().is_leader() || member_.state().diverged) return;
   const auto failed = [this](const base::Error& error) { member_.basics().logger.warn("failed to check hash kv", {{"error", error.message()}}); };
-  hasher_.hash(0, thread_, [this, failed](const base::Result<KeyHasher::Hash>& before) {
+  hasher_.hash(0, thread_, [this, running, failed](const base::Result<KeyHasher::Hash>& before) {
     if (!before) return failed(before.error());
-    ask_others(before->of_keys.revision, [this, failed, before = *before](PeerHashes others) {
+    ask_others(before->of_keys, [this, running, failed, before = *before](PeerHashes others) {
       // After this, no follower can have a newer revision than this member.
       member_.read_indexer().request(
-          [this, failed, before, others = std::move(others)](const base::Result<>& confirmed) {
+          [this, running, failed, before, others = std::move(others)](const base::Result<>& confirmed) {
             if (!confirmed) return failed(confirmed.error());
-            hasher_.hash(0, thread_, [this, failed, before, others](const base::Result<KeyHasher::Hash>& after) {
+            hasher_.hash(0, thread_, [this, running, failed, before, others](const base::Result<KeyHasher::Hash>& after) {
               if (!after) return failed(after.error());
               judge_present(before, *after, others);
             });
@@ -111,25 +130,25 @@ void CorruptionChecks::judge_present(const KeyHasher::Hash& before, const KeyHas
   member_.basics().logger.info("finished peer corruption check", {{"number-of-peers-checked", others.size()}});
 }
 
-void CorruptionChecks::compare_compactions() {
+void CorruptionChecks::compare_compactions(const Running& running) {
   if (!member_.state().is_leader() || member_.state().diverged) return;
   std::vector<mvcc::KeyValueHash> hashes = member_.views().hashes().all();
   std::erase_if(hashes, [this](const mvcc::KeyValueHash& hash) { return hash.revision <= checked_compaction_; });
   std::ranges::reverse(hashes);
-  compare_compaction(std::move(hashes));
+  compare_compaction(std::move(hashes), running);
 }
 
-void CorruptionChecks::compare_compaction(std::vector<mvcc::KeyValueHash> newest_first) {
+void CorruptionChecks::compare_compaction(std::vector<mvcc::KeyValueHash> newest_first, const Running& running) {
   if (newest_first.empty()) return member_.basics().logger.info("finished compaction hash check");
   const mvcc::KeyValueHash own = newest_first.front();
   newest_first.erase(newest_first.begin());
-  ask_others(own.revision, [this, own, rest = std::move(newest_first)](const PeerHashes& others) mutable {
+  ask_others(own, [this, running, own, rest = std::move(newest_first)](const PeerHashes& others) mutable {
     const std::size_t members = member_.facts()->membership.members().size();
     const std::vector<raft::NodeId> wrong = minority_of(member_.state().member_id, own, others, members);
     const auto comparable = static_cast<std::size_t>(
         std::ranges::count_if(others, [&own](const auto& other) { return other.second.of_keys.compact_revision == own.compact_revision; }));
     // An older hash is needed if a member could not tell this one.
-    if (wrong.empty() && comparable + 1 < members) return compare_compaction(std::move(rest));
+    if (wrong.empty() && comparable + 1 < members) return compare_compaction(std::move(rest), running);
     if (!wrong.empty()) member_.basics().logger.error("Detected compaction hash mismatch", {{"revision", own.revision}, {"compact-revision", own.compact_revision}});
     for (const raft::NodeId id : wrong) raise_alarm(id);
     checked_compaction_ = own.revision;

@@ -77,6 +77,15 @@ def check_of_compactions():
         has_alarm(members, [WRONG])
 
 
+def skipped_member():
+    with Members(CTL, SERVER, flags={"--corrupt-check-time": "200ms"}) as members:
+        absent = members.roles()[-1]
+        warning = f'"failed to compare the keys with another member","remote-peer-id":"{id_of(members, absent)}"'
+        members.all[absent].end()
+        before = {member: len(member.log()) for member in members.all.values()}
+        wait_until("the leader names the member that it cannot check", lambda: any(warning in member.log()[seen:] for member, seen in before.items()))
+
+
 def check_at_start():
     with divided() as members:
         wrong = members.all[WRONG]
@@ -144,7 +153,7 @@ def way_back(members):
 
 
 try:
-    for part in (periodic_check, check_of_compactions, check_at_start, comparison_of_results):
+    for part in (periodic_check, check_of_compactions, skipped_member, check_at_start, comparison_of_results):
         begin = time.monotonic()
         part()
         print(f"{part.__name__}: {time.monotonic() - begin:.1f} s", flush=True)

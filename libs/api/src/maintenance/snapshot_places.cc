@@ -13,12 +13,12 @@ void SnapshotPlaces::leave(Id id) {
   waiting_.erase(id);
 }
 
-SnapshotPlaces::Verdicts SnapshotPlaces::decide(base::Instant now) {
+SnapshotPlaces::Verdicts SnapshotPlaces::decide(base::Instant now, std::uint64_t database_bytes) {
   Verdicts verdicts;
   std::erase_if(places_, [&](const auto& entry) {
     const auto& [id, place] = entry;
     const bool stalled = place.taken_at + kStalled <= now;
-    if (!stalled && place.begun + kLongest > now) return false;
+    if (!stalled && place.deadline > now) return false;
     verdicts.end.emplace_back(id, stalled ? Why::kStalled : Why::kTooLong);
     return true;
   });
@@ -30,7 +30,7 @@ SnapshotPlaces::Verdicts SnapshotPlaces::decide(base::Instant now) {
       places_.erase(idlest);
     }
     const auto newest = std::prev(waiting_.end());
-    places_[newest->first] = {now, now};
+    places_[newest->first] = {now + kLongest * static_cast<std::int64_t>(1 + database_bytes / kBytesInLongest), now};
     verdicts.begin.push_back(newest->first);
     waiting_.erase(newest);
   }

@@ -59,6 +59,16 @@ TEST_CASE("snapshot places: nobody waits, and yet a client that takes nothing is
   CHECK(c.after(10s).end == std::vector<std::pair<Id, Why>>{{2, Why::kTooLong}});
 }
 
+TEST_CASE("snapshot places: a client has more time for a large database") {
+  SnapshotPlaces places;
+  const base::Instant begun, deadline = begun + 5 * SnapshotPlaces::kLongest;
+  places.come(1, begun);
+  REQUIRE(places.decide(begun, 10'000'000'000).begin.size() == 1);
+  places.taking(1, deadline - 1s);
+  CHECK(places.decide(deadline - 1s).end.empty());
+  CHECK(places.decide(deadline).end == std::vector<std::pair<Id, Why>>{{1, Why::kTooLong}});
+}
+
 TEST_CASE("snapshot places: who waits too long, or behind too many, is refused") {
   Clients c;
   c.come(SnapshotPlaces::kMost + 1);

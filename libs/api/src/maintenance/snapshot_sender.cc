@@ -54,7 +54,7 @@ net::Status status_after(SnapshotPlaces::Why why) {
     case Why::kStalled: return {net::StatusCode::kUnavailable, "the snapshot was given up, since the client took nothing of it for 30 s"};
     case Why::kOthersWait:
       return {net::StatusCode::kUnavailable, "the snapshot was given up, since the client took nothing of it while others waited for one"};
-    case Why::kTooLong: return {net::StatusCode::kUnavailable, "the snapshot was given up, since the client had not taken all of it after an hour"};
+    case Why::kTooLong: return {net::StatusCode::kUnavailable, "the snapshot was given up, since the client had not taken all of it after an hour for each 2 GiB"};
     case Why::kNoPlace: break;
   }
   return status_of(base::Error(Errc::kTooManyRequests));
@@ -187,7 +187,7 @@ void SnapshotSender::settle(base::Instant now) {
   std::vector<std::pair<StreamPtr, SnapshotPlaces::Why>> ended;
   {
     std::lock_guard lock(mutex_);
-    const SnapshotPlaces::Verdicts verdicts = places_.decide(now);
+    const SnapshotPlaces::Verdicts verdicts = places_.decide(now, storage_.sizes().live);
     for (const auto id : verdicts.begin) begun.push_back(streams_.at(id));
     for (const auto& [id, why] : verdicts.end) ended.emplace_back(streams_.at(id), why);
   }

@@ -13,9 +13,10 @@ namespace etcdpp::server {
 /// Decides which clients get a snapshot at the same time, and which ones lose it.
 ///
 /// A client has a place until it has taken everything. It loses its place if it takes nothing for kStalled, or after
-/// kLongest, because the database cannot reuse pages meanwhile. If all places are taken, new clients wait, and a client
-/// that takes nothing loses its place to them after only kIdle. The newest client gets the next place: if there are too
-/// many, those that have waited longest have most likely given up.
+/// kLongest for each kBytesInLongest of the database, because the database cannot reuse pages meanwhile.
+/// If all places are taken, new clients wait, and a client that takes nothing loses its place to them after only kIdle.
+/// The newest client gets the next place: if there are too many, those that have waited longest have most likely
+/// given up.
 ///
 /// Pure: the time is an argument. Threads: one at a time.
 class SnapshotPlaces {
@@ -25,6 +26,7 @@ class SnapshotPlaces {
   static constexpr base::Duration kStalled = std::chrono::seconds(30);
   static constexpr base::Duration kIdle = std::chrono::seconds(1);
   static constexpr base::Duration kLongest = std::chrono::hours(1);
+  static constexpr std::uint64_t kBytesInLongest = std::uint64_t{2} << 30;
   static constexpr base::Duration kLongestWait = std::chrono::seconds(30);
 
   using Id = std::uint64_t;
@@ -40,11 +42,11 @@ class SnapshotPlaces {
   void taking(Id id, base::Instant now);
   void leave(Id id);
   /// The decisions at this time. Call it after each change, and from time to time.
-  Verdicts decide(base::Instant now);
+  Verdicts decide(base::Instant now, std::uint64_t database_bytes = 0);
 
  private:
   struct Place {
-    base::Instant begun;
+    base::Instant deadline;
     base::Instant taken_at;
   };
   std::map<Id, Place> places_;
