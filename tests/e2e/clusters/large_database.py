@@ -1,0 +1,133 @@
+#!/usr/bin/env python3
+"""With a million keys: compactions without a hash, with one beside etcd, and a new member that gets old entries.
+
+usage: large_database.py <etcdppctl> <etcdppd>
+"""
+
+import glob
+import json
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+
+from etcd_tools import etcd_tools
+from member import ENV, Member, check, check_equal, end, wait_until
+from members import Members, metric
+from raw_calls import PUT, Call, put_request, txn_request
+
+CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
+KEYS, AT_ONCE = 1_000_000, 20_000
+PATIENCE = 300
+FLAGS = {"--max-txn-ops": str(AT_ONCE), "--compaction-batch-limit": "50000", "--snapshot-catchup-entries": "5"}
+FLAGS |= {"--snapshot-count": "20", "--election-timeout": "3000"}
+CHECKS = {"--feature-gates": "CompactHashCheck=true", "--compact-hash-check-time": "1s"}
+REVISION = "etcd_debugging_mvcc_current_revision"
+
+
+def compact(member):
+    """Replaces a row, and removes the old one."""
+    for _ in range(2):
+        revision = member.call("/v3/kv/put", {"key": "YQ=="})["header"]["revision"]
+    check_equal("a compaction", member.ctl("compact", revision)[0], 0)
+
+
+def compaction_has_hash(member):
+    wait_until("the compaction ends", lambda: "finished scheduled compaction" in member.log(), PATIENCE)
+    return "storing new hash" in member.log()
+
+
+def snapshot_with(color, folder):
+    path = f"{folder}/{color}.db"
+    with Members(CTL, SERVER, 1, FLAGS) as members:
+        member = members.all["m1"]
+        for first in range(0, KEYS, AT_ONCE):
+            puts = ((PUT, put_request(b"k%07d" % n, b"")) for n in range(first, first + AT_ONCE))
+            Call(member.port, b"Txn", txn_request(*puts)).answer()
+        member.ctl("put", "color", color)
+        check_equal("a snapshot", member.ctl("snapshot", "save", path, seconds=PATIENCE)[0], 0)
+    return path
+
+
+def restored(*snapshots, etcd=None):
+    def fill(name, directory, initial, peer_url):
+        command = [CTL, "snapshot", "restore", snapshots[int(name[1:]) - 1], "--name", name, "--data-dir", directory]
+        command += ["--initial-cluster", initial, "--initial-advertise-peer-urls", peer_url]
+        command += ["--format", "etcd"] if name == etcd else []
+        subprocess.run(command, env=ENV, check=True, capture_output=True)
+
+    return fill
+
+
+def frozen_learner(members):
+    """A learner that is stopped while its snapshot arrives."""
+    for name in ("first", "second", "third"):
+        member_id, port, flags = members.add_learner(name)
+        learner = members.all[name] = members.start(name, flags, port)
+        arriving = f"{learner.directory}/member/etcdpp/received-*.new"
+        deadline = time.monotonic() + PATIENCE
+        while not glob.glob(arriving) and "applied snapshot" not in learner.log() and time.monotonic() < deadline:
+            time.sleep(0.002)
+        learner.process.send_signal(signal.SIGSTOP)
+        if glob.glob(arriving):
+            return learner
+        members.run(CTL, "member", "remove", f"{member_id:x}")
+    sys.exit("no learner could be stopped during its snapshot")
+
+
+def new_member(snapshot):
+    with Members(CTL, SERVER, 1, FLAGS, restored(snapshot)) as members:
+        leader = members.all["m1"]
+        learner = frozen_learner(members)
+        for n in range(180):
+            Call(leader.port, b"Put", put_request(b"large%d" % n, bytes([n]) * 1_000_000)).answer()
+        learner.process.send_signal(signal.SIGCONT)
+        wait_until("the learner serves", lambda: "ready to serve client requests" in learner.log(), PATIENCE)
+        wait_until("it catches up", lambda: metric(learner, REVISION) == metric(leader, REVISION), PATIENCE)
+        check("its entries came from the disk", "from the segments of the log" in leader.log())
+        check_equal("it needed one snapshot", learner.log().count("applied snapshot that another member"), 1)
+        compact(leader)
+        check("among etcdpp, a compaction has no hash", not any(map(compaction_has_hash, (leader, learner))))
+        hashes = [
+            json.load(member.ask_as_peer("GET", "/members/hashkv", "{}").getresponse()) for member in (leader, learner)
+        ]
+        check("both have the same keys", hashes[0]["hash"] == hashes[1]["hash"], hashes)
+
+
+class UnderEtcd(Members):
+    """m1 is etcd, and only it is told to compare the hashes of compactions."""
+
+    def start(self, name, flags, peer_port):
+        server, more = (f"{TOOLS}/etcd", CHECKS) if name == "m1" else (SERVER, {})
+        flags = {"--name": name} | FLAGS | more | flags
+        return Member(CTL, server, self.directory(name), flags, peer_port=peer_port, own_peer_url=True, wait=False)
+
+
+def alarms_under_etcd(snapshots, verdict):
+    """The members that have an alarm when etcd has logged this verdict."""
+    with UnderEtcd(CTL, SERVER, fill=restored(*snapshots, etcd="m1")) as members:
+        ids = {name: status["header"]["member_id"] for name, status in zip(members.all, members.status(), strict=True)}
+        compact(members.all["m2"])
+        check("beside etcd, a compaction has a hash", all(map(compaction_has_hash, members.all.values())))
+
+        def has_judged():
+            members.run(CTL, "move-leader", f"{ids['m1']:x}")
+            return verdict in members.all["m1"].log()
+
+        wait_until(verdict, has_judged, PATIENCE)
+        alarms = members.run(CTL, "alarm", "list")[1]
+        return [name for name, member_id in ids.items() if f"memberID:{member_id} alarm:CORRUPT" in alarms]
+
+
+TOOLS = etcd_tools()
+if TOOLS is None:
+    print("SKIPPED: etcd cannot be built without Go")
+    sys.exit(77)
+with tempfile.TemporaryDirectory(prefix="etcdpp-large-") as work:
+    red, blue = (snapshot_with(color, work) for color in ("red", "blue"))
+    new_member(red)
+    check_equal("no false alarm", alarms_under_etcd((red, red, red), "successfully checked hash on whole cluster"), [])
+    check_equal("etcd finds a difference", alarms_under_etcd((red, red, blue), "alarm raised"), ["m3"])
+end()
