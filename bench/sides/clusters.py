@@ -92,9 +92,10 @@ def cpu_microseconds(pids: list[int]) -> float:
     return sum(time.clock_gettime((~pid << 3) | 2) for pid in pids) * 1e6
 
 
+def io_counter(pid: int, name: str) -> int:
+    with open(f"/proc/{pid}/io") as counters:
+        return int(dict(line.split(": ") for line in counters)[name])
+
+
 def written_bytes(pids: list[int]) -> int:
-    total = 0
-    for pid in pids:
-        with open(f"/proc/{pid}/io") as counters:
-            total += int(dict(line.split(": ") for line in counters)["write_bytes"])
-    return total
+    return sum(io_counter(pid, "write_bytes") for pid in pids)

@@ -43,6 +43,7 @@ class Server:
     def __init__(self, name, program, directory):
         self.more_flags = ()
         self.launcher = ()
+        self.patience_seconds = 60
         self.name = name
         self.program = program
         self.directory = os.path.join(directory, name)
@@ -74,7 +75,7 @@ class Server:
         return self.await_health(begin)
 
     def await_health(self, begin):
-        while time.monotonic() - begin < 60:
+        while time.monotonic() - begin < self.patience_seconds:
             if self.process.poll() is not None:
                 raise RuntimeError(f"{self.name} ended at once with {self.process.returncode}; see {self.log}")
             try:
@@ -84,7 +85,7 @@ class Server:
             except (urllib.error.URLError, OSError):
                 pass
             time.sleep(0.002)
-        raise RuntimeError(f"{self.name} is not healthy after 60 s; see {self.log}")
+        raise RuntimeError(f"{self.name} is not healthy after {self.patience_seconds} s; see {self.log}")
 
     def stop(self):
         if self.process is None:

@@ -1,7 +1,7 @@
 // Load holds many watchers or leases on a server, for bench/side_by_side: it prints "ready" when they stand, then obeys one
 // command a line on standard input and prints a JSON line for each; it ends with its input.
 //
-//	load -connect host:port -connections 10 -streams 100 -watchers 10000 [-key k | -distinct prefix] [-stall]
+//	load -connect host:port -connections 10 -streams 100 -watchers 10000 [-key k | -distinct prefix [-span 1000]] [-stall]
 //	    put N     N puts to the key, each when all watchers have the one before: {"events", "seconds"}
 //	    count     {"events"}
 //	load -connect host:port -connections 10 -streams 100 -leases 1000000 -ttl 3600 [-attach prefix]
@@ -40,6 +40,7 @@ var (
 	watchers    = flag.Int("watchers", 0, "over all streams")
 	key         = flag.String("key", "bench/one", "that all watchers watch")
 	distinct    = flag.String("distinct", "", "watcher n watches this prefix and n in ten digits instead")
+	span        = flag.Int("span", 1, "with -distinct: each watcher watches a range of so many keys")
 	stall       = flag.Bool("stall", false, "read nothing after the watchers stand")
 	leases      = flag.Int("leases", 0, "")
 	ttl         = flag.Int64("ttl", 3600, "")
@@ -112,11 +113,15 @@ func watchAll(conns []*grpc.ClientConn) *atomic.Int64 {
 		check(err)
 		go func() {
 			for w := range mine {
-				name := *key
+				request := &pb.WatchCreateRequest{Key: []byte(*key)}
+				first := (s*mine + w) * *span
 				if *distinct != "" {
-					name = fmt.Sprintf("%s%010d", *distinct, s*mine+w)
+					request.Key = fmt.Appendf(nil, "%s%010d", *distinct, first)
 				}
-				check(stream.SendMsg(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: []byte(name)}}}))
+				if *span > 1 {
+					request.RangeEnd = fmt.Appendf(nil, "%s%010d", *distinct, first+*span)
+				}
+				check(stream.SendMsg(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: request}}))
 			}
 		}()
 		go func() {
