@@ -32,10 +32,11 @@ class LargeMember:
 
     def __init__(self, program: str, folder: str, keys: int, options: argparse.Namespace) -> None:
         self.folder, self.keys, self.options = folder, keys, options
-        self.server: Any = Server("m", program, folder)
-        self.server.more_flags = FLAGS
-        self.server.patience_seconds = 600
-        self.server.start()
+        server: Any = Server("m", program, folder)
+        server.more_flags = FLAGS
+        server.patience_seconds = 600
+        server.start()
+        self.server = server
 
     def close(self) -> None:
         self.server.stop()

@@ -11,7 +11,7 @@ namespace etcdpp::base {
 
 Result<> OrderedWork::run(unsigned threads) const {
   std::atomic<std::size_t> next_job = 0;
-  std::mutex mutex;
+  std::mutex mutex;  // guards `turn` and `outcome`
   std::condition_variable turned;
   std::size_t turn = 0;
   Result<> outcome;

@@ -369,7 +369,7 @@ TEST_CASE("wal: where written zeros sync quicker than allocated blocks, segments
     CHECK(preallocator.probe(clock) == zeros_quicker);
     CHECK(env.list(kDir).value().empty());
     CHECK(preallocator.step());
-    CHECK(writes_of_zeros == (zeros_quicker ? 3 : 0));
+    CHECK(writes_of_zeros == (zeros_quicker ? (3 << 20) / (16 << 10) : 0));
     const auto prepared = preallocator.take();
     REQUIRE(prepared);
     CHECK(env.contents(prepared->path) == std::string(3 << 20, '\0'));

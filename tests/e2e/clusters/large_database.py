@@ -19,7 +19,7 @@ from members import Members, metric
 from raw_calls import PUT, Call, put_request, txn_request
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
-KEYS, AT_ONCE = 1_000_000, 20_000
+KEYS, AT_ONCE = 1_000_000, 2_500
 PATIENCE = 300
 FLAGS = {"--max-txn-ops": str(AT_ONCE), "--compaction-batch-limit": "50000", "--snapshot-catchup-entries": "5"}
 FLAGS |= {"--snapshot-count": "20", "--election-timeout": "3000"}
@@ -82,7 +82,7 @@ def new_member(snapshot):
         leader = members.all["m1"]
         learner = frozen_learner(members)
         for n in range(180):
-            Call(leader.port, b"Put", put_request(b"large%d" % n, bytes([n]) * 1_000_000)).answer()
+            leader.call("/v3/kv/put", {"key": f"k{n:03}", "value": f"v{n:03}" * 333_333})
         learner.process.send_signal(signal.SIGCONT)
         wait_until("the learner serves", lambda: "ready to serve client requests" in learner.log(), PATIENCE)
         wait_until("it catches up", lambda: metric(learner, REVISION) == metric(leader, REVISION), PATIENCE)
@@ -105,8 +105,8 @@ class UnderEtcd(Members):
         return Member(CTL, server, self.directory(name), flags, peer_port=peer_port, own_peer_url=True, wait=False)
 
 
-def alarms_under_etcd(snapshots, verdict):
-    """The members that have an alarm when etcd has logged this verdict."""
+def alarms_under_etcd(*snapshots):
+    """The members that have an alarm after etcd has compared the hashes."""
     with UnderEtcd(CTL, SERVER, fill=restored(*snapshots, etcd="m1")) as members:
         ids = {name: status["header"]["member_id"] for name, status in zip(members.all, members.status(), strict=True)}
         compact(members.all["m2"])
@@ -114,9 +114,10 @@ def alarms_under_etcd(snapshots, verdict):
 
         def has_judged():
             members.run(CTL, "move-leader", f"{ids['m1']:x}")
-            return verdict in members.all["m1"].log()
+            agreed = "successfully checked hash on whole cluster" in members.all["m1"].log()
+            return agreed or "CORRUPT" in members.run(CTL, "alarm", "list")[1]
 
-        wait_until(verdict, has_judged, PATIENCE)
+        wait_until("etcd has compared the hashes", has_judged, PATIENCE)
         alarms = members.run(CTL, "alarm", "list")[1]
         return [name for name, member_id in ids.items() if f"memberID:{member_id} alarm:CORRUPT" in alarms]
 
@@ -128,6 +129,6 @@ if TOOLS is None:
 with tempfile.TemporaryDirectory(prefix="etcdpp-large-") as work:
     red, blue = (snapshot_with(color, work) for color in ("red", "blue"))
     new_member(red)
-    check_equal("no false alarm", alarms_under_etcd((red, red, red), "successfully checked hash on whole cluster"), [])
-    check_equal("etcd finds a difference", alarms_under_etcd((red, red, blue), "alarm raised"), ["m3"])
+    check_equal("no false alarm", alarms_under_etcd(red, red, red), [])
+    check_equal("etcd finds a difference", alarms_under_etcd(red, red, blue), ["m3"])
 end()
