@@ -26,10 +26,24 @@ bool Compaction::index_step(std::uint64_t committed_index, std::size_t budget) {
   }
   if (committed_index < job.entry_index) return false;
   if (views_.compact_revision() < job.revision || views_.pins().hold_back(job.revision)) return false;
+  if (resume_key_.empty()) job = merge_ready_jobs(committed_index);
   if (!index_.compact(job.revision, resume_key_, budget, job.visits_all_rows ? nullptr : &removed_)) return true;
   std::lock_guard lock(mutex_);
   phase_ = Phase::kIndexDone;
   return true;
+}
+
+Compaction::Job Compaction::merge_ready_jobs(std::uint64_t committed_index) {
+  // The order matters: a reader pins its revision first, and then checks the compact revision.
+  const std::int64_t published_revision = views_.compact_revision();
+  const std::int64_t unread_below = std::min(published_revision, views_.pins().lowest());
+  const auto can_merge = [&](const Job& job) { return !job.visits_all_rows && job.entry_index <= committed_index && job.revision <= unread_below; };
+  std::lock_guard lock(mutex_);
+  while (jobs_.size() > 1 && can_merge(jobs_[0]) && can_merge(jobs_[1])) {
+    jobs_.pop_front();
+    ++finished_jobs_;
+  }
+  return jobs_.front();
 }
 
 bool Compaction::published() {

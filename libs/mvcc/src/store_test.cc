@@ -265,6 +265,45 @@ TEST_CASE("store: a compaction without a hash visits only what it deletes, and l
   CHECK(HashKv(*quick.views, 0).run().value() == HashKv(*hashed.views, 0).run().value());
 }
 
+TEST_CASE("store: queued compactions without a hash run as one, as far as they are ready") {
+  StoreFixture f;
+  bool hashed = false;
+  f.store->hash_compactions_if([&] { return hashed; });
+  for (int i = 0; i < 50; ++i) f.put("k", "v");
+  f.publish();
+  std::optional<RangeCursor> cursor(std::in_place, KeyRange::all(), RangeOptions{.revision = 25}, RangeCursor::Hold::kPin);
+  bool committed = true;
+  std::int64_t reached = 20;
+  SUBCASE("all are ready") { reached = 30; }
+  SUBCASE("the last is not committed") { committed = false; }
+  SUBCASE("a reader is below the last") {
+    auto reader = f.reader();
+    REQUIRE(cursor->start(f.store->views(), reader));
+  }
+  bool first_is_over = false, last_is_over = false;
+  REQUIRE(f.compact(10));
+  f.store->compaction().when_idle([&] { first_is_over = true; });
+  REQUIRE(f.compact(20));
+  f.commit();
+  SUBCASE("the last needs its hash") { hashed = true; }
+  REQUIRE(f.compact(30));
+  f.store->compaction().when_idle([&] { last_is_over = true; });
+  if (committed) f.commit();
+  f.publish();
+
+  while (f.store->step_compaction()) f.publish();
+  CHECK_FALSE(first_is_over);
+  REQUIRE(f.step());
+  CHECK(f.store->compaction().finished_revision() == reached);
+  CHECK(f.rows().front() == std::to_string(reached) + ".0");
+  CHECK(first_is_over);
+  CHECK(last_is_over == (reached == 30));
+  cursor.reset();
+  f.finish_compactions();
+  CHECK(last_is_over);
+  CHECK(f.rows().front() == "30.0");
+}
+
 TEST_CASE("store: a pinned revision holds the job, not the compact revision") {
   StoreFixture f;
   for (int i = 0; i < 100; ++i) f.put("k" + std::to_string(i % 50), "v");
