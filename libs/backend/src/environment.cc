@@ -76,20 +76,19 @@ base::Result<> begin_lmdb_file(const std::string& path, std::uint64_t page_size,
   ETCDPP_ASSIGN(const auto file, base::posix_env().open(path, base::OpenMode::kCreate));
   ETCDPP_ASSIGN(const std::uint64_t size, file->size());
   if (size > 0) return {};
-  constexpr std::size_t kTrees = kPageHead + 24, kRoot = kTreeRecordSize - 8;
   std::string pages(2 * page_size, '\0');
   for (std::uint64_t number = 0; number < 2; ++number) {
     const auto put = [&](std::size_t at, auto value) { std::memcpy(&pages[number * page_size + at], &value, sizeof value); };
     put(0, number);
     put(10, kMetaPage);
     put(kPageHead, kMagic);
-    put(kPageHead + 4, kVersion);
-    put(kPageHead + 16, map_size);
-    put(kTrees, static_cast<std::uint32_t>(page_size));
-    put(kTrees + 4, std::uint16_t{kIntegerKey | kStandsAlone});
-    put(kTrees + kRoot, kNoPage);
-    put(kTrees + kTreeRecordSize + kRoot, kNoPage);
-    put(kTrees + 2 * kTreeRecordSize, std::uint64_t{1});  // the last page
+    put(kPageHead + kMetaVersionAt, kVersion);
+    put(kPageHead + kMetaMapSizeAt, map_size);
+    put(kPageHead + kMetaFreeTreeAt, static_cast<std::uint32_t>(page_size));
+    put(kPageHead + kMetaFreeTreeAt + kTreeFlagsAt, std::uint16_t{kIntegerKey | kStandsAlone});
+    put(kPageHead + kMetaFreeTreeAt + kTreeRootAt, kNoPage);
+    put(kPageHead + kMetaMainTreeAt + kTreeRootAt, kNoPage);
+    put(kPageHead + kMetaLastPageAt, std::uint64_t{1});
   }
   return file->write_at(0, pages);
 }

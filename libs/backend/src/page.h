@@ -9,6 +9,8 @@ namespace etcdpp::backend {
 inline constexpr std::size_t kPageHead = 16;
 inline constexpr std::size_t kNodeHead = 8;
 inline constexpr std::size_t kTreeRecordSize = 48;
+inline constexpr std::size_t kTreeFlagsAt = 4;
+inline constexpr std::size_t kTreeRootAt = 40;
 inline constexpr std::uint64_t kNoPage = ~std::uint64_t{0};
 inline constexpr std::size_t kDeepestTree = 32;
 
@@ -16,7 +18,14 @@ inline constexpr std::size_t kDeepestTree = 32;
 // last page, the transaction.
 inline constexpr std::uint32_t kMagic = 0xBEEFC0DE;
 inline constexpr std::uint32_t kVersion = 1;
-inline constexpr std::size_t kMetaSize = 24 + 2 * kTreeRecordSize + 16;
+inline constexpr std::size_t kMetaVersionAt = 4;
+inline constexpr std::size_t kMetaMapSizeAt = 16;
+// The record of the free list's tree begins with the page size.
+inline constexpr std::size_t kMetaFreeTreeAt = 24;
+inline constexpr std::size_t kMetaMainTreeAt = kMetaFreeTreeAt + kTreeRecordSize;
+inline constexpr std::size_t kMetaLastPageAt = kMetaMainTreeAt + kTreeRecordSize;
+inline constexpr std::size_t kMetaTransactionAt = kMetaLastPageAt + 8;
+inline constexpr std::size_t kMetaSize = kMetaTransactionAt + 8;
 inline constexpr std::uint64_t kSmallestPage = 512;
 inline constexpr std::uint64_t kLargestPage = 32768;
 // New files have pages of this size on every kernel.

@@ -129,15 +129,15 @@ std::optional<PageReader::Meta> PageReader::read_meta(std::uint64_t offset) {
   std::memcpy(&flags, bytes + 10, 2);
   const char* meta = bytes + kPageHead;
   std::memcpy(&magic, meta, 4);
-  std::memcpy(&version, meta + 4, 4);
-  std::memcpy(&page_size, meta + 24, 4);
+  std::memcpy(&version, meta + kMetaVersionAt, 4);
+  std::memcpy(&page_size, meta + kMetaFreeTreeAt, 4);
   if (flags != kMetaPage || base::get_le64(bytes) != (offset == 0 ? 0u : 1u) || magic != kMagic || version != kVersion) return std::nullopt;
   if (page_size < kSmallestPage || page_size > kLargestPage || (page_size & (page_size - 1)) != 0) return std::nullopt;
   Meta out;
   out.page_size = page_size;
-  out.trees = {parse_tree(meta + 24), parse_tree(meta + 24 + kTreeRecordSize)};
-  out.last_page = base::get_le64(meta + 24 + 2 * kTreeRecordSize);
-  out.transaction = base::get_le64(meta + 32 + 2 * kTreeRecordSize);
+  out.trees = {parse_tree(meta + kMetaFreeTreeAt), parse_tree(meta + kMetaMainTreeAt)};
+  out.last_page = base::get_le64(meta + kMetaLastPageAt);
+  out.transaction = base::get_le64(meta + kMetaTransactionAt);
   // A file cannot have more pages than its offsets can express.
   if (out.last_page < 1 || out.last_page > (std::uint64_t{1} << 48)) return std::nullopt;
   return out;

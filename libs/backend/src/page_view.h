@@ -107,7 +107,7 @@ inline std::uint16_t tree_depth(const char* record) {
   return depth;
 }
 inline std::uint64_t tree_entries(const char* record) { return base::get_le64(record + 32); }
-inline std::uint64_t tree_root(const char* record) { return base::get_le64(record + 40); }
+inline std::uint64_t tree_root(const char* record) { return base::get_le64(record + kTreeRootAt); }
 
 /// The number of overflow pages for a value of this size.
 inline std::uint64_t overflow_pages(std::uint64_t value_size, std::uint64_t page_size) { return (kPageHead - 1 + value_size) / page_size + 1; }

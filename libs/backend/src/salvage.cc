@@ -40,13 +40,13 @@ std::optional<Meta> read_meta(base::File& file, std::uint64_t offset) {
   const auto got = file.read_at(offset, bytes, sizeof bytes);
   if (!got || *got != sizeof bytes) return std::nullopt;
   const char* meta = bytes + kPageHead;
-  if (!(load<std::uint16_t>(bytes + 10) & kMetaPage) || load<std::uint32_t>(meta) != kMagic || load<std::uint32_t>(meta + 4) != kVersion)
+  if (!(load<std::uint16_t>(bytes + 10) & kMetaPage) || load<std::uint32_t>(meta) != kMagic || load<std::uint32_t>(meta + kMetaVersionAt) != kVersion)
     return std::nullopt;
   Meta out;
-  out.page_size = load<std::uint32_t>(meta + 24);
+  out.page_size = load<std::uint32_t>(meta + kMetaFreeTreeAt);
   if (out.page_size < kSmallestPage || out.page_size > kLargestPage || (out.page_size & (out.page_size - 1)) != 0) return std::nullopt;
-  out.main_root = tree_root(meta + 24 + kTreeRecordSize);
-  out.transaction = base::get_le64(meta + 32 + 2 * kTreeRecordSize);
+  out.main_root = tree_root(meta + kMetaMainTreeAt);
+  out.transaction = base::get_le64(meta + kMetaTransactionAt);
   return out;
 }
 
