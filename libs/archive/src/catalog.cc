@@ -10,8 +10,8 @@
 namespace etcdpp::archive {
 namespace {
 
-/// The items that end behind an index.
-auto items_behind(const std::vector<Item>& items, std::uint64_t index) {
+/// The items that end after an index.
+auto items_after(const std::vector<Item>& items, std::uint64_t index) {
   const auto first = std::ranges::upper_bound(items, index, {}, [](const Item& item) { return item.end.index; });
   return std::ranges::subrange(first, items.end());
 }
@@ -49,14 +49,14 @@ std::optional<Item> Catalog::database_for(std::uint64_t index) const {
 }
 
 std::optional<Item> Catalog::piece_after(std::uint64_t index) const {
-  for (const Item& item : items_behind(items, index) | std::views::reverse)
+  for (const Item& item : items_after(items, index) | std::views::reverse)
     if (item.continues(index)) return item;
   return std::nullopt;
 }
 
 std::optional<std::uint64_t> Catalog::next_log_after(std::uint64_t index) const {
   std::optional<std::uint64_t> lowest;
-  for (const Item& item : items_behind(items, index))
+  for (const Item& item : items_after(items, index))
     if (item.after > index) lowest = std::min(lowest.value_or(item.after), item.after);
   return lowest;
 }

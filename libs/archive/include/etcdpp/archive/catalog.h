@@ -9,7 +9,7 @@
 
 namespace etcdpp::archive {
 
-/// What a restore needs: a database that is not behind `from`, and the entries after it up to `to`.
+/// What a restore needs: a database whose index is at most `from`, and the entries after it up to `to`.
 struct Span {
   std::uint64_t from = 0;
   std::uint64_t to = 0;
@@ -26,7 +26,7 @@ struct Catalog {
   /// The span that has the entry which made this revision. If the archive cannot reach it, the span has what is
   /// around it, because other files may have the rest.
   Span span_of(std::int64_t revision) const;
-  /// The newest database that is not behind `index`.
+  /// The newest database whose index is at most `index`.
   std::optional<Item> database_for(std::uint64_t index) const;
   /// The piece that has the entry after `index` and reaches furthest.
   std::optional<Item> piece_after(std::uint64_t index) const;
