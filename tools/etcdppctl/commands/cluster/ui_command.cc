@@ -1,7 +1,4 @@
-#include <unistd.h>
-
 #include <cstdint>
-#include <cstdlib>
 #include <memory>
 #include <ostream>
 #include <string>
@@ -16,19 +13,18 @@
 #include "session/session.h"
 #include "system/offline_failure.h"
 #include "system/scratch_directory.h"
+#include "system/temporary_folder.h"
 #include "ui_cluster.h"
 
 namespace etcdpp::ctl {
 namespace {
 
 base::Result<> work_in_scratch(const console::Subject::Work& work) {
-  const char* const named = std::getenv("TMPDIR");
-  const std::string folder = named && *named ? named : "/tmp";
-  const auto scratch =
-      ScratchDirectory::create({.result = folder + "/etcdppctl-" + std::to_string(::getpid()), .name = "ui"});
+  const auto scratch = ScratchDirectory::create({.result = own_temporary_path(), .name = "ui"});
   if (!scratch)
-    return base::Error(scratch.error().code,
-                       "no working copy can be made in " + folder + "; name another directory in TMPDIR");
+    return base::Error(scratch.error().code, "no working copy can be made in " +
+                                                 base::parent_directory(own_temporary_path()) +
+                                                 "; name another directory in TMPDIR");
   return work((*scratch)->path());
 }
 
