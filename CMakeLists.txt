@@ -5,6 +5,7 @@ list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
 include(EtcdppTargets)
 include(EtcdppDependencies)
 include(EtcdppFuzz)
+include(EtcdppProfile)
 
 enable_testing()
 

@@ -100,6 +100,16 @@ function(etcdpp_add_tool name)
   add_dependencies(etcdpp_quick ${name})
 endfunction()
 
+# etcdpp_add_packaged_tool(<name> SOURCES … DEPS …) does the same with the objects in a target of their own,
+# <name>_objects. So the static program of the packages can be built without linking this one.
+function(etcdpp_add_packaged_tool name)
+  cmake_parse_arguments(arg "" "" "SOURCES;DEPS" ${ARGN})
+  add_library(${name}_objects OBJECT ${arg_SOURCES})
+  target_link_libraries(${name}_objects PUBLIC etcdpp_options ${arg_DEPS})
+  etcdpp_compile_in_batches(${name}_objects)
+  etcdpp_add_tool(${name} DEPS ${name}_objects)
+endfunction()
+
 # etcdpp_only_computes(<target>…) lets ctest run these programs at a low priority. They then use the time in which other
 # tests wait, and do not delay the heartbeats of those tests' members.
 function(etcdpp_only_computes)

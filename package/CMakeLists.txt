@@ -15,10 +15,8 @@ target_link_libraries(etcdpp_static_allocator PRIVATE etcdpp_options INTERFACE j
 
 add_custom_target(static_programs)
 foreach(program etcdppd etcdppctl waldump mvccdump)
-  get_target_property(libraries ${program} LINK_LIBRARIES)
-  list(REMOVE_ITEM libraries mimalloc)
-  add_executable(static_${program} EXCLUDE_FROM_ALL $<TARGET_OBJECTS:${program}>)
-  target_link_libraries(static_${program} PRIVATE etcdpp_static_start etcdpp_static_parts ${libraries})
+  add_executable(static_${program} EXCLUDE_FROM_ALL)
+  target_link_libraries(static_${program} PRIVATE ${program}_objects etcdpp_static_start etcdpp_static_parts)
   target_link_options(static_${program} PRIVATE -static-pie
     "LINKER:--gc-sections,--strip-debug,-z,relro,-z,now,-Map=${CMAKE_BINARY_DIR}/static/${program}.map")
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
@@ -31,3 +29,9 @@ foreach(program etcdppd etcdppctl waldump mvccdump)
   add_dependencies(static_programs static_${program})
 endforeach()
 target_link_libraries(static_etcdppd PRIVATE etcdpp_static_allocator)
+
+add_library(etcdpp_write_profile OBJECT EXCLUDE_FROM_ALL static/write_profile.cc)
+target_link_options(etcdpp_write_profile INTERFACE LINKER:--wrap=raise)
+if(ETCDPP_PROFILE STREQUAL "generate")
+  target_link_libraries(static_etcdppd PRIVATE etcdpp_write_profile)
+endif()

@@ -32,6 +32,7 @@ etcdpp_add_long_test(released_programs_in_one_build 6 "tests/install/released/ru
 # Packages and other toolchains
 etcdpp_add_long_test(packages 4 [[tests/e2e/run packages --all]])
 etcdpp_add_long_test(packaged_put 1 [[bench/packaged --build $BIN/..]])
+etcdpp_add_long_test(optimized_server 12 [[scripts/package --allow-outdated-libraries tarball && ETCDPPD=$PWD/build/packaged/static/etcdppd tests/interop/run interop differential gateway crash cluster]])
 etcdpp_add_long_test(conda 12 [[tests/toolchains/run conda]])
 etcdpp_add_long_test(arm64 20 [[tests/toolchains/run arm64]])
 etcdpp_add_long_test(valid_packages 2 [[tests/e2e/run packages --validate]])

@@ -62,7 +62,7 @@ endforeach()
 etcdpp_compile_alone(commands/cluster/alarm_commands.cc reports/recover_histories.cc)
 etcdpp_optimize_less(etcdpp_ctl)
 
-etcdpp_add_tool(etcdppctl SOURCES main.cc DEPS etcdpp_ctl)
+etcdpp_add_packaged_tool(etcdppctl SOURCES main.cc DEPS etcdpp_ctl)
 
 etcdpp_add_test(etcdppctl_test
   SOURCES

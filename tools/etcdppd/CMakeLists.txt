@@ -1,4 +1,4 @@
-etcdpp_add_tool(etcdppd
+etcdpp_add_packaged_tool(etcdppd
   SOURCES main.cc addresses.cc gateway_subcommand.cc grpc_proxy_settings.cc grpc_proxy_subcommand.cc subcommand.cc restart.cc
   DEPS etcdpp::server etcdpp::backend etcdpp::config etcdpp::proto etcdpp::api etcdpp::member_tls etcdpp::metrics
        etcdpp::datadir etcdpp::net etcdpp::proxy etcdpp::relay etcdpp_release)
@@ -10,7 +10,7 @@ if(mimalloc_FOUND AND NOT ETCDPP_SANITIZE)
 endif()
 
 if(ETCDPP_FAILPOINTS)
-  target_sources(etcdppd PRIVATE failpoint_port.cc)
+  target_sources(etcdppd_objects PRIVATE failpoint_port.cc)
 endif()
 etcdpp_add_test(failpoint_port_test SOURCES failpoint_port.cc failpoint_port_test.cc DEPS etcdpp::base etcdpp::net)
 target_compile_definitions(failpoint_port_test PRIVATE ETCDPP_FAILPOINTS=1)

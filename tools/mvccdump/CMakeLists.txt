@@ -1,4 +1,4 @@
-etcdpp_add_tool(mvccdump
+etcdpp_add_packaged_tool(mvccdump
   SOURCES main.cc caveats.cc whole_state.cc
   DEPS etcdpp::inspect etcdpp::recovery CLI11::CLI11)
 
