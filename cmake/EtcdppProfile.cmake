@@ -13,7 +13,7 @@ if(ETCDPP_PROFILE STREQUAL "generate")
   return()
 endif()
 
-# GCC looks for the counts of an object beside it.
+# GCC reads the profile of each object file from a .gcda file in the same folder.
 set(profile "${CMAKE_SOURCE_DIR}/package/profile.tar.xz")
 file(GLOB_RECURSE old_counts "${CMAKE_BINARY_DIR}/*.gcda")
 if(old_counts)

@@ -20,7 +20,7 @@ inline constexpr std::uint32_t kMagic = 0xBEEFC0DE;
 inline constexpr std::uint32_t kVersion = 1;
 inline constexpr std::size_t kMetaVersionAt = 4;
 inline constexpr std::size_t kMetaMapSizeAt = 16;
-// The record of the free list's tree begins with the page size.
+// LMDB also stores the page size here, in the first four bytes.
 inline constexpr std::size_t kMetaFreeTreeAt = 24;
 inline constexpr std::size_t kMetaMainTreeAt = kMetaFreeTreeAt + kTreeRecordSize;
 inline constexpr std::size_t kMetaLastPageAt = kMetaMainTreeAt + kTreeRecordSize;

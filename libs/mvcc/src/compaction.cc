@@ -34,7 +34,7 @@ bool Compaction::index_step(std::uint64_t committed_index, std::size_t budget) {
 }
 
 Compaction::Job Compaction::merge_ready_jobs(std::uint64_t committed_index) {
-  // The order matters: a reader pins its revision first, and then checks the compact revision.
+  // Read the compact revision before the pins. A reader that pins later sees that revision, and cannot read below it.
   const std::int64_t published_revision = views_.compact_revision();
   const std::int64_t unread_below = std::min(published_revision, views_.pins().lowest());
   const auto can_merge = [&](const Job& job) { return !job.visits_all_rows && job.entry_index <= committed_index && job.revision <= unread_below; };

@@ -25,7 +25,7 @@ inline constexpr base::BytesView kFinishedCompactRevKey = "finishedCompactRev";
 ///
 /// A compaction to N begins when three conditions hold. The database has committed the log entry of the compaction,
 /// because otherwise a crash could lose the history of a key for ever. Its compact revision is published. And no
-/// revision below N is pinned. If several can begin and need no hash, only the newest runs, and finishes them all.
+/// revision below N is pinned. Consecutive compactions that are ready and need no hash are merged into the newest one.
 ///
 /// The pass over the index is divided into slices between the batches of apply. When its result is published, the
 /// commit loop deletes all rows ≤ N that the index no longer contains, from the oldest on. It either visits all rows
@@ -78,7 +78,7 @@ class Compaction final : public backend::DeletionSource {
  private:
   enum class Phase { kNone, kIndex, kIndexDone, kRows };
 
-  /// Drops the first jobs as long as the next one can do their work, and returns the job that is then first.
+  /// Merges the jobs at the front of the queue that are ready and need no hash. Returns the job to run.
   Job merge_ready_jobs(std::uint64_t committed_index);
   /// These do one slice, and return true after the last one.
   base::Result<bool> visit_all_rows(backend::DeletionBatch& batch, const Job& job, const IndexRoot& index);
