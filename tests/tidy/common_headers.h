@@ -1,7 +1,7 @@
 #pragma once
 
 // The headers of other projects that take the most time to read. The checks of this folder precompile them once.
-// None may declare std::quoted, which would be chosen instead of our own functions of that name.
+// <iomanip> declares std::quoted. Newer standard libraries include it from <chrono>, so our code must compile beside it.
 
 #include <etcdserverpb/raft_internal.pb.h>
 #include <etcdserverpb/rpc.pb.h>
@@ -16,6 +16,7 @@
 #include <fstream>
 #include <functional>
 #include <future>
+#include <iomanip>
 #include <map>
 #include <memory>
 #include <mutex>

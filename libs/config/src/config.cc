@@ -1,3 +1,4 @@
+#include <etcdpp/base/go_quote.h>
 #include <etcdpp/config/config.h>
 
 #include <algorithm>
@@ -63,12 +64,12 @@ base::Result<base::Duration> Config::parsed_auto_compaction_retention() const {
     if (auto_compaction_mode == "revision") return base::Duration(number);
     constexpr base::Duration kHour = std::chrono::hours(1);
     if (number > std::numeric_limits<std::int64_t>::max() / kHour.count())
-      return refuse("more hours than a duration holds: " + quoted(auto_compaction_retention));
+      return refuse("more hours than a duration holds: " + base::go_quote(auto_compaction_retention));
     return number * kHour;
   }
   const auto duration = parse_go_duration(auto_compaction_retention);
   if (!duration) return refuse(duration.error().context);
-  if (*duration < base::Duration{}) return refuse("history of less than no time cannot be kept: " + quoted(auto_compaction_retention));
+  if (*duration < base::Duration{}) return refuse("history of less than no time cannot be kept: " + base::go_quote(auto_compaction_retention));
   return *duration;
 }
 

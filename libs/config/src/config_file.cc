@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include <etcdpp/base/go_quote.h>
 #include <etcdpp/config/errc.h>
 
 #include "flag_table.h"
@@ -28,7 +29,7 @@ base::Result<> check_kind(const std::string& key, const YamlValue& node, Kind wa
   if (node.kind == wanted) return {};
   if (node.kind == Kind::kMap || node.kind == Kind::kList) return refuse_file(key + " must be a scalar, not " + std::string(kind_of(node)));
   if (wanted == Kind::kText) return refuse_file(key + " must be a text, but " + node.written + " is a number or a truth value in YAML; put it in quotes");
-  return refuse_file(key + " must be " + std::string(name) + ", not " + (node.kind == Kind::kText ? "the text " : "") + quoted(node.written));
+  return refuse_file(key + " must be " + std::string(name) + ", not " + (node.kind == Kind::kText ? "the text " : "") + base::go_quote(node.written));
 }
 
 base::Result<> read_list(const std::string& key, const YamlValue& node, std::vector<std::string>& out) {
@@ -55,7 +56,7 @@ base::Result<> read_value(const std::string& key, const YamlValue& node, const F
   if (const auto* duration = std::get_if<base::Duration*>(&field)) {
     std::int64_t nanoseconds = 0;
     if (node.kind != Kind::kInteger || parse_go_signed(text, nanoseconds) != NumberError::kNone) {
-      return refuse_file(key + " must be a number of nanoseconds, not " + quoted(node.written));
+      return refuse_file(key + " must be a number of nanoseconds, not " + base::go_quote(node.written));
     }
     **duration = base::Duration(nanoseconds);
     return {};
@@ -75,7 +76,7 @@ base::Result<> read_value(const std::string& key, const YamlValue& node, const F
   if (const auto reason = set_flag(any_word, config, text)) {
     if (std::holds_alternative<std::vector<Url>*>(field)) return refuse_file("unexpected error setting up " + key + ": " + *reason);
     if (key == "feature-gates") return refuse_file(*reason);
-    return refuse_file(key + ": invalid value " + quoted(text) + ": " + *reason);
+    return refuse_file(key + ": invalid value " + base::go_quote(text) + ": " + *reason);
   }
   return {};
 }

@@ -1,3 +1,4 @@
+#include <etcdpp/base/go_quote.h>
 #include <etcdpp/config/duration.h>
 
 #include <array>
@@ -56,7 +57,7 @@ base::Result<base::Duration> parse_go_duration(std::string_view text) {
                                                                                     {"m", 60 * kSecond},
                                                                                     {"h", 3600 * kSecond}}};
   const auto refuse = [&](std::string what) {
-    return base::Error(Errc::kInvalidFlag, "time: " + std::move(what) + " duration " + quoted(text));
+    return base::Error(Errc::kInvalidFlag, "time: " + std::move(what) + " duration " + base::go_quote(text));
   };
   constexpr unsigned __int128 kLimit = std::numeric_limits<std::int64_t>::max();
   std::string_view rest = text;
@@ -96,7 +97,7 @@ base::Result<base::Duration> parse_go_duration(std::string_view text) {
     for (const auto& [name, size] : kUnits) {
       if (name == unit) factor = size;
     }
-    if (factor == 0) return refuse("unknown unit " + quoted(unit) + " in");
+    if (factor == 0) return refuse("unknown unit " + base::go_quote(unit) + " in");
     rest.remove_prefix(unit_length);
     total += whole * factor + fraction * factor / scale;
     if (total > kLimit) return refuse("invalid");

@@ -1,3 +1,4 @@
+#include <etcdpp/base/go_quote.h>
 #include <etcdpp/config/feature_gates.h>
 
 #include <algorithm>
@@ -51,7 +52,7 @@ base::Result<FeatureGates> parse_feature_gates(std::string_view text) {
     const std::optional<bool> value = parse_go_bool(value_text);
     if (!value) {
       return refuse("invalid value of " + std::string(name) + "=" + std::string(value_text) +
-                    ", err: strconv.ParseBool: parsing " + quoted(value_text) + ": invalid syntax");
+                    ", err: strconv.ParseBool: parsing " + base::go_quote(value_text) + ": invalid syntax");
     }
     const auto gate = std::find_if(kGates.begin(), kGates.end(), [&](const Gate& g) { return g.name == name; });
     if (name == "AllAlpha") all_alpha = value;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include <etcdpp/base/go_quote.h>
 #include <etcdpp/config/duration.h>
 #include <etcdpp/config/errc.h>
 
@@ -375,7 +376,7 @@ std::optional<std::string> set_flag(const Flag& flag, Config& config, std::strin
             NumberError error = parse_go_unsigned(text, wide);
             if (error == NumberError::kNone && wide > UINT32_MAX) error = NumberError::kRange;
             if (error != NumberError::kNone) {
-              return "strconv.ParseUint: parsing " + quoted(text) +
+              return "strconv.ParseUint: parsing " + base::go_quote(text) +
                      (error == NumberError::kRange ? ": value out of range" : ": invalid syntax");
             }
             *n = static_cast<std::uint32_t>(wide);

@@ -1,3 +1,4 @@
+#include <etcdpp/base/go_quote.h>
 #include <etcdpp/config/flags.h>
 
 #include <algorithm>
@@ -116,7 +117,7 @@ class Parser {
       }
       if (!read_flag(std::string(name), value, i)) return false;
     }
-    if (i < arguments_.size()) return refused(quoted(arguments_[i]) + " is not a valid flag");
+    if (i < arguments_.size()) return refused(base::go_quote(arguments_[i]) + " is not a valid flag");
     if (show_version_) {
       result_.out = version_text(release_);
       return false;
@@ -151,7 +152,7 @@ class Parser {
       old_.push_back({old, std::string(*value), "--" + name});
       const std::string fault = fault_of(old_.back());
       if (fault.empty()) return true;
-      return boolean ? bad_boolean(*value, name) : usage_error("invalid value " + quoted(*value) + " for flag -" + name + ": " + fault);
+      return boolean ? bad_boolean(*value, name) : usage_error("invalid value " + base::go_quote(*value) + " for flag -" + name + ": " + fault);
     }
     if (!flag) {
       result_.config.config_file = *value;
@@ -159,14 +160,14 @@ class Parser {
     }
     if (const auto reason = set_flag(*flag, result_.config, *value)) {
       if (boolean) return bad_boolean(*value, name);
-      const std::string detail = flag->name == "v2-deprecation" ? *reason + " " + quoted(*value) : *reason;
-      return usage_error("invalid value " + quoted(*value) + " for flag -" + name + ": " + detail);
+      const std::string detail = flag->name == "v2-deprecation" ? *reason + " " + base::go_quote(*value) : *reason;
+      return usage_error("invalid value " + base::go_quote(*value) + " for flag -" + name + ": " + detail);
     }
     return true;
   }
 
   bool bad_boolean(std::string_view value, const std::string& name) {
-    return usage_error("invalid boolean value " + quoted(value) + " for -" + name + ": parse error");
+    return usage_error("invalid boolean value " + base::go_quote(value) + " for -" + name + ": parse error");
   }
 
   bool read_settings() {
@@ -228,7 +229,7 @@ class Parser {
       const Flag* flag = find_flag(name);
       if (!flag || value.empty() || given_.contains(name)) continue;
       if (const auto reason = set_flag(*flag, result_.config, value)) {
-        return refused("invalid value " + quoted(value) + " for " + variable + ": " + *reason);
+        return refused("invalid value " + base::go_quote(value) + " for " + variable + ": " + *reason);
       }
       used.insert(name);
       log(LogLevel::kInfo, "recognized and used environment variable", {{"variable-name", variable}, {"variable-value", without_password(name, value)}});

@@ -2,11 +2,7 @@
 
 #include <limits>
 
-#include <etcdpp/base/go_quote.h>
-
 namespace etcdpp::config {
-
-std::string quoted(std::string_view text) { return base::go_quote(text); }
 
 std::string_view trimmed(std::string_view text) {
   constexpr std::string_view kSpace = " \t\r\n\v\f";

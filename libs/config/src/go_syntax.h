@@ -9,9 +9,6 @@
 
 namespace etcdpp::config {
 
-/// A text as Go's %q prints it.
-std::string quoted(std::string_view text);
-
 std::string_view trimmed(std::string_view text);
 
 }  // namespace etcdpp::config

@@ -1,3 +1,4 @@
+#include <etcdpp/base/go_quote.h>
 #include <etcdpp/config/initial_cluster.h>
 
 #include <netdb.h>
@@ -21,7 +22,7 @@ std::string quoted_list(const std::vector<std::string>& texts) {
   std::string out = "[";
   for (const std::string& text : texts) {
     if (out.size() > 1) out += ' ';
-    out += quoted(text);
+    out += base::go_quote(text);
   }
   return out + "]";
 }
@@ -87,7 +88,7 @@ base::Result<> check_local_member(const InitialCluster& cluster, const std::stri
                                   const std::vector<Url>& advertised, const Resolver& resolve) {
   const auto local = cluster.find(name);
   if (local == cluster.end()) {
-    return refuse_cluster("couldn't find local name " + quoted(name) + " in the initial cluster configuration");
+    return refuse_cluster("couldn't find local name " + base::go_quote(name) + " in the initial cluster configuration");
   }
   std::set<std::string> seen;
   for (const auto& [member, urls] : cluster) {
@@ -111,7 +112,7 @@ base::Result<> check_local_member(const InitialCluster& cluster, const std::stri
     std::sort(b.begin(), b.end());
     if (a == b) return {};
     const auto [x, y] = std::mismatch(a.begin(), a.end(), b.begin());
-    why = "resolved urls: " + quoted(*x) + " != " + quoted(*y);
+    why = "resolved urls: " + base::go_quote(*x) + " != " + base::go_quote(*y);
   }
   // As in etcd, the side with more URLs comes first.
   std::vector<std::string> missing;

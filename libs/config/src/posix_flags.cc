@@ -1,3 +1,4 @@
+#include <etcdpp/base/go_quote.h>
 #include <etcdpp/config/posix_flags.h>
 
 #include <algorithm>
@@ -77,11 +78,11 @@ std::expected<void, std::string> Flags::assign(Flag& flag, std::string_view valu
   std::int64_t number = 0;
   switch (flag.spec.kind) {
     case FlagKind::kBool:
-      if (!parse_go_bool(value)) why = "strconv.ParseBool: parsing " + quoted(value) + ": invalid syntax";
+      if (!parse_go_bool(value)) why = "strconv.ParseBool: parsing " + base::go_quote(value) + ": invalid syntax";
       break;
     case FlagKind::kInt:
       if (const NumberError error = parse_go_signed(value, number); error != NumberError::kNone) {
-        why = "strconv.ParseInt: parsing " + quoted(value) +
+        why = "strconv.ParseInt: parsing " + base::go_quote(value) +
               (error == NumberError::kRange ? ": value out of range" : ": invalid syntax");
       }
       break;
@@ -94,7 +95,7 @@ std::expected<void, std::string> Flags::assign(Flag& flag, std::string_view valu
   }
   if (!why.empty()) {
     const std::string shorthand = flag.spec.shorthand ? std::string("-") + flag.spec.shorthand + ", " : "";
-    return std::unexpected("invalid argument " + quoted(value) + " for \"" + shorthand + "--" + flag.spec.name +
+    return std::unexpected("invalid argument " + base::go_quote(value) + " for \"" + shorthand + "--" + flag.spec.name +
                            "\" flag: " + why);
   }
   if (flag.spec.kind == FlagKind::kList) {

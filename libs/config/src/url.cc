@@ -1,3 +1,4 @@
+#include <etcdpp/base/go_quote.h>
 #include <etcdpp/config/url.h>
 
 #include <algorithm>
@@ -53,7 +54,7 @@ int Url::port() const {
 base::Result<Url> parse_url(std::string_view raw) {
   const std::string_view text = trimmed(raw);
   const std::string shown = base::url_without_secrets(text);
-  const auto go_error = [&](const std::string& what) { return refuse_url("parse " + quoted(shown) + ": " + what); };
+  const auto go_error = [&](const std::string& what) { return refuse_url("parse " + base::go_quote(shown) + ": " + what); };
   for (const char c : text) {
     if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) return go_error("net/url: invalid control character in URL");
   }
@@ -101,7 +102,7 @@ base::Result<Url> parse_url(std::string_view raw) {
       const char* end = parts.port.data() + parts.port.size();
       const auto [stop, code] = std::from_chars(parts.port.data(), end, number);
       if (!parts.port.empty() && (stop != end || code != std::errc() || number > 65535)) {
-        return go_error("invalid port " + quoted(":" + std::string(parts.port)) + " after host");
+        return go_error("invalid port " + base::go_quote(":" + std::string(parts.port)) + " after host");
       }
     }
     const bool bare_v6 = url.host.find(':') != url.host.rfind(':') && url.host[0] != '[';

@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 
+#include <etcdpp/base/go_quote.h>
 #include <etcdpp/config/config.h>
 #include <etcdpp/config/errc.h>
 #include <etcdpp/config/zap_logger.h>
@@ -74,7 +75,7 @@ constexpr std::string_view kCipherSuites[] = {
 base::Result<> check_tls_versions(const Config& config) {
   for (const std::string& version : {config.tls_min_version, config.tls_max_version}) {
     if (version.empty() || version == "TLS1.2" || version == "TLS1.3") continue;
-    return refuse_config("unexpected TLS version " + quoted(version) + " (must be one of: TLS1.2, TLS1.3)");
+    return refuse_config("unexpected TLS version " + base::go_quote(version) + " (must be one of: TLS1.2, TLS1.3)");
   }
   if (!config.tls_max_version.empty() && config.tls_min_version > config.tls_max_version) {
     return refuse_config("min version (" + config.tls_min_version + ") is greater than max version (" + config.tls_max_version + ")");
@@ -105,7 +106,7 @@ base::Result<> check_timing(const Config& config) {
 }
 
 base::Result<> check_log_outputs(const Config& config) {
-  if (config.logger != "zap") return refuse_config("unknown logger option " + quoted(config.logger) + "; remove --logger");
+  if (config.logger != "zap") return refuse_config("unknown logger option " + base::go_quote(config.logger) + "; remove --logger");
   const auto& outputs = config.log_outputs;
   if (outputs.size() > 1 && std::find(outputs.begin(), outputs.end(), "default") != outputs.end()) {
     return refuse_config("multi logoutput for \"default\" is not supported yet");
@@ -132,11 +133,11 @@ base::Result<> validate(const Config& config, const Given& given) {
     ETCDPP_TRY(check_bind_urls(*urls));
   }
   if (const auto reason = empty_host(config.initial_advertise_peer_urls); !reason.empty()) {
-    return refuse_config("--initial-advertise-peer-urls " + quoted(join_urls(config.initial_advertise_peer_urls)) +
+    return refuse_config("--initial-advertise-peer-urls " + base::go_quote(join_urls(config.initial_advertise_peer_urls)) +
                   " must be \"host:port\" (" + reason + ")");
   }
   if (const auto reason = empty_host(config.advertise_client_urls); !reason.empty()) {
-    return refuse_config("--advertise-client-urls " + quoted(join_urls(config.advertise_client_urls)) +
+    return refuse_config("--advertise-client-urls " + base::go_quote(join_urls(config.advertise_client_urls)) +
                   " must be in the format \"host:port\", \"unix:/path/to/socket\" or \"unixs:/path/to/socket\" (" + reason + ")");
   }
   const Discovery& discovery = config.discovery;
@@ -145,7 +146,7 @@ base::Result<> validate(const Config& config, const Given& given) {
                   "Choose one of \"initial-cluster\", \"discovery-endpoints\" or \"discovery-srv\"");
   }
   if (config.initial_cluster_state != "new" && config.initial_cluster_state != "existing") {
-    return refuse_config("unexpected clusterState " + quoted(config.initial_cluster_state) + "; --initial-cluster-state must be new or existing");
+    return refuse_config("unexpected clusterState " + base::go_quote(config.initial_cluster_state) + "; --initial-cluster-state must be new or existing");
   }
   if (discovery.token.empty() != discovery.endpoints.empty()) {
     return refuse_config("both --discovery-token and --discovery-endpoints must be set");
@@ -162,7 +163,7 @@ base::Result<> validate(const Config& config, const Given& given) {
   }
   if (config.auto_compaction_mode.empty()) return refuse_config("undefined auto-compaction-mode");
   if (config.auto_compaction_mode != "periodic" && config.auto_compaction_mode != "revision") {
-    return refuse_config("unknown auto-compaction-mode " + quoted(config.auto_compaction_mode) + "; it must be periodic or revision");
+    return refuse_config("unknown auto-compaction-mode " + base::go_quote(config.auto_compaction_mode) + "; it must be periodic or revision");
   }
   if (config.compact_hash_check_time <= base::Duration::zero()) {
     return refuse_config("--compact-hash-check-time must be >0 (set to " + go_duration(config.compact_hash_check_time) + ")");
@@ -172,13 +173,13 @@ base::Result<> validate(const Config& config, const Given& given) {
   }
   if (config.wal_archive_interval < base::Duration::zero()) return refuse_config("--wal-archive-interval must not be negative");
   if (const std::string& retention = config.wal_archive_retention; !retention.empty() && !parse_days(retention)) {
-    return refuse_config("--wal-archive-retention is " + quoted(retention) + ", but must be a duration such as 7d or 36h");
+    return refuse_config("--wal-archive-retention is " + base::go_quote(retention) + ", but must be a duration such as 7d or 36h");
   }
   if (const std::string& held = config.hold_cluster_version; !held.empty() && held != "3.5" && held != "3.6" && held != "3.7") {
-    return refuse_config("--hold-cluster-version is " + quoted(held) + ", but must be 3.5, 3.6 or 3.7: the version of the etcd to which you may want to return");
+    return refuse_config("--hold-cluster-version is " + base::go_quote(held) + ", but must be 3.5, 3.6 or 3.7: the version of the etcd to which you may want to return");
   }
   if (const std::string& mode = config.self_repair; mode != "off" && mode != "refill" && mode != "replace") {
-    return refuse_config("--self-repair is " + quoted(mode) + ", but must be off, refill or replace");
+    return refuse_config("--self-repair is " + base::go_quote(mode) + ", but must be off, refill or replace");
   }
   if (config.self_repair_interval < base::Duration::zero()) return refuse_config("--self-repair-interval must not be negative");
   if (config.scrub_interval < base::Duration::zero()) return refuse_config("--scrub-interval must not be negative");
@@ -191,7 +192,7 @@ base::Result<> validate(const Config& config, const Given& given) {
 base::Result<> validate_listeners(const Config& config) {
   for (const std::string& suite : config.cipher_suites) {
     if (std::find(std::begin(kCipherSuites), std::end(kCipherSuites), suite) == std::end(kCipherSuites)) {
-      return refuse_config("unexpected TLS cipher suite " + quoted(suite) + "; remove it from --cipher-suites");
+      return refuse_config("unexpected TLS cipher suite " + base::go_quote(suite) + "; remove it from --cipher-suites");
     }
   }
   const auto listens = [](const std::vector<Url>& urls, const Url& url) {

@@ -7,6 +7,7 @@
 #include <initializer_list>
 
 #include <etcdpp/base/base64.h>
+#include <etcdpp/base/go_quote.h>
 
 #include "go_syntax.h"
 
@@ -84,7 +85,7 @@ std::optional<std::string> resolve_scalar(std::string_view tag, bool plain, Yaml
                     : type == "bool" ? scalar.kind == ScalarKind::kBoolean
                                      : scalar.kind == ScalarKind::kInteger ||
                                            (type == "float" && scalar.kind == ScalarKind::kFraction);
-  if (typed && !fits) return "cannot decode " + config::quoted(scalar.written) + " as a !!" + std::string(type);
+  if (typed && !fits) return "cannot decode " + base::go_quote(scalar.written) + " as a !!" + std::string(type);
   return std::nullopt;
 }
 

@@ -1,3 +1,4 @@
+#include <etcdpp/base/go_quote.h>
 #include <etcdpp/config/zap_logger.h>
 
 #include <algorithm>
@@ -126,7 +127,7 @@ base::Result<LogOptions> log_options(std::string_view level, std::string_view fo
     options.level = l;
     known = true;
   }
-  if (!known) return refuse("unrecognized level: " + quoted(level));
+  if (!known) return refuse("unrecognized level: " + base::go_quote(level));
   if (format == "console") options.format = LogFormat::kConsole;
   else if (format != "json" && !format.empty())
     return refuse("unknown log format: " + std::string(format) + ", supported values json, console");
@@ -162,7 +163,7 @@ base::Result<std::unique_ptr<ZapLogger>> ZapLogger::open(const LogOptions& optio
       const int descriptor = ::open(output.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644);
       if (descriptor < 0) {
         const int saved = errno;
-        return base::Error(Errc::kLogOutput, "open sink " + quoted(output) + ": open " + output + ": " +
+        return base::Error(Errc::kLogOutput, "open sink " + base::go_quote(output) + ": open " + output + ": " +
                                                  (saved == ENOENT ? "no such file or directory"
                                                                   : std::generic_category().message(saved)) +
                                                  advice_for_writing({saved, std::generic_category()}, base::parent_directory(output)));

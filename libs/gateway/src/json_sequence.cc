@@ -1,5 +1,7 @@
 #include "json_sequence.h"
 
+#include <etcdpp/base/go_quote.h>
+
 #include "json_text.h"
 
 namespace etcdpp::gateway {
@@ -22,7 +24,7 @@ std::unexpected<std::string> JsonSequence::invalid(std::string_view where) const
   } else {
     // Go takes the byte for a code point.
     append_utf8(static_cast<unsigned char>(body_[at_]), character);
-    character = gateway::quoted(character);
+    character = base::go_quote(character);
     character = character.substr(1, character.size() - 2);
   }
   return std::unexpected("invalid character '" + character + "' " + std::string(where));

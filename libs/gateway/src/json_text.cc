@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include <etcdpp/base/go_quote.h>
 #include <etcdpp/base/json_string.h>
 
 namespace etcdpp::gateway {
@@ -20,7 +19,5 @@ std::size_t plain_prefix(std::string_view text) {
 void append_json_string(std::string_view text, Html html, std::string& out) {
   base::append_json_string(text, {.replacement = kReplacement, .html = html == Html::kEscaped}, out);
 }
-
-std::string quoted(std::string_view text) { return base::go_quote(text); }
 
 }  // namespace etcdpp::gateway

@@ -20,7 +20,4 @@ using base::utf8_sequence;
 /// The length of the ASCII characters at the beginning of `text` that mean themselves in a JSON string.
 std::size_t plain_prefix(std::string_view text);
 
-/// A text in quotes, as Go writes it in its messages (the verb %q).
-std::string quoted(std::string_view text);
-
 }  // namespace etcdpp::gateway

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include <etcdpp/base/go_quote.h>
+
 #include "json_text.h"
 
 namespace etcdpp::gateway {
@@ -178,7 +180,7 @@ std::expected<void, std::string> JsonTokens::read_string(JsonToken& token) {
       if (low.size() < 6) return std::unexpected("unexpected EOF");
       const auto unit = low.starts_with("\\u") ? hex_unit(low.substr(2)) : std::nullopt;
       if (point >= 0xdc00 || !unit || *unit < 0xdc00 || *unit >= 0xe000) {
-        return std::unexpected(syntax_error(token.at, "invalid escape code " + quoted(low) + " in string"));
+        return std::unexpected(syntax_error(token.at, "invalid escape code " + base::go_quote(low) + " in string"));
       }
       point = 0x10000 + ((point - 0xd800) << 10) + (*unit - 0xdc00);
       at_ += 6;

@@ -6,9 +6,7 @@
 
 namespace etcdpp::wal {
 
-/// A JSON string as Go writes it, with escaped HTML characters.
-std::string quoted(std::string_view text);
-/// A JSON array of such strings.
+/// A JSON array of strings as Go writes it, with escaped HTML characters.
 std::string quoted_list(const std::vector<std::string>& items);
 
 }  // namespace etcdpp::wal

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include <etcdpp/base/bytes.h>
+#include <etcdpp/base/json_string.h>
 #include <etcdpp/wal/snapshot_file.h>
 
 #include "json_text.h"
@@ -35,8 +36,8 @@ class Document {
     }
     at->is_directory = false;
     at->value = value;
-    events_.push_back("{\"action\":\"" + std::string(action) + "\",\"node\":{\"key\":" + wal::quoted(full) + ",\"value\":" +
-                      wal::quoted(value) + ",\"modifiedIndex\":" + index + ",\"createdIndex\":" + index + "}}");
+    events_.push_back("{\"action\":\"" + std::string(action) + "\",\"node\":{\"key\":" + base::json_string(full) + ",\"value\":" +
+                      base::json_string(value) + ",\"modifiedIndex\":" + index + ",\"createdIndex\":" + index + "}}");
     (std::string_view(action) == "set" ? sets_ : creates_)++;
   }
 
@@ -77,8 +78,8 @@ class Document {
   // The recursion has at most five levels.
   static void append(const Node& node, const std::string& path, std::string& out) {
     const std::string index = std::to_string(node.index);
-    out += "{\"Path\":" + wal::quoted(path) + ",\"CreatedIndex\":" + index + ",\"ModifiedIndex\":" + index +
-           ",\"ExpireTime\":\"0001-01-01T00:00:00Z\",\"Value\":" + wal::quoted(node.value) + ",\"Children\":";
+    out += "{\"Path\":" + base::json_string(path) + ",\"CreatedIndex\":" + index + ",\"ModifiedIndex\":" + index +
+           ",\"ExpireTime\":\"0001-01-01T00:00:00Z\",\"Value\":" + base::json_string(node.value) + ",\"Children\":";
     if (!node.is_directory) {
       out += "null}";
       return;
@@ -88,7 +89,7 @@ class Document {
     for (const auto& [name, child] : node.children) {
       if (!first) out += ',';
       first = false;
-      out += wal::quoted(name) + ":";
+      out += base::json_string(name) + ":";
       append(*child, (path == "/" ? path : path + "/") + name, out);
     }
     out += "}}";
@@ -111,7 +112,7 @@ base::Bytes encode_store_document(std::span<const MemberRecord> members, std::sp
     document.put("create", {"0", "members", id, "raftAttributes"},
                  "{\"peerURLs\":" + quoted_list(member.peer_urls) + (member.is_learner ? ",\"isLearner\":true}" : "}"));
     if (member.client_urls.empty()) continue;
-    const std::string name = member.name.empty() ? "" : "\"name\":" + wal::quoted(member.name) + ",";
+    const std::string name = member.name.empty() ? "" : "\"name\":" + base::json_string(member.name) + ",";
     document.put("set", {"0", "members", id, "attributes"}, "{" + name + "\"clientURLs\":" + quoted_list(member.client_urls) + "}");
   }
   for (const std::uint64_t id : removed) document.put("create", {"0", "removed_members", base::hex(id)}, "");

@@ -26,7 +26,7 @@ bool is_grpc(std::string_view content_type) {
          (content_type.size() == kGrpcContentType.size() || content_type[kGrpcContentType.size()] == '+' || content_type[kGrpcContentType.size()] == ';');
 }
 
-std::string quoted(std::string_view text) { return '"' + base::printable(text) + '"'; }
+std::string in_quotes(std::string_view text) { return '"' + base::printable(text) + '"'; }
 
 }  // namespace
 
@@ -177,7 +177,7 @@ std::optional<std::pair<unsigned, Status>> Http2Call::judge_headers() {
         const std::string_view why = value.size() < 2   ? "transport: timeout string is too short: "
                                      : value.size() > 9 ? "transport: timeout string is too long: "
                                                         : "transport: timeout unit is not recognized: ";
-        bad = Status{StatusCode::kInternal, "malformed grpc-timeout: " + std::string(why) + quoted(value)};
+        bad = Status{StatusCode::kInternal, "malformed grpc-timeout: " + std::string(why) + in_quotes(value)};
       }
     } else if (name == "grpc-encoding") {
       if (value == "gzip") {
@@ -188,14 +188,14 @@ std::optional<std::pair<unsigned, Status>> Http2Call::judge_headers() {
     } else if (name.ends_with("-bin")) {
       std::string decoded;
       if (!decode_binary_header(value, decoded)) {
-        bad = Status{StatusCode::kInternal, "malformed binary metadata " + quoted(value) + " in header " + quoted(name) + ": illegal base64 data"};
+        bad = Status{StatusCode::kInternal, "malformed binary metadata " + in_quotes(value) + " in header " + in_quotes(name) + ": illegal base64 data"};
       }
     }
   }
-  if (!grpc) return std::pair(415u, Status{StatusCode::kInvalidArgument, "invalid gRPC request content-type " + quoted(content_type)});
+  if (!grpc) return std::pair(415u, Status{StatusCode::kInvalidArgument, "invalid gRPC request content-type " + in_quotes(content_type)});
   if (bad) return std::pair(400u, *bad);
   if (http_method_ != "POST") {
-    return std::pair(405u, Status{StatusCode::kInternal, "Received a HEADERS frame with :method " + quoted(http_method_) + " which should be POST"});
+    return std::pair(405u, Status{StatusCode::kInternal, "Received a HEADERS frame with :method " + in_quotes(http_method_) + " which should be POST"});
   }
   return std::nullopt;
 }
@@ -216,7 +216,7 @@ void Http2Call::on_headers_complete(bool body_follows) {
   if (method_ == nullptr) return refuse(200, server.unknown(path_));
   if (GrpcObserver* observer = server.observer()) observer->on_started(*method_, thread_.io().index());
   if (encoding_ == Encoding::kUnknown) {
-    return end_call(StatusCode::kUnimplemented, "grpc: Decompressor is not installed for grpc-encoding " + quoted(metadata("grpc-encoding")));
+    return end_call(StatusCode::kUnimplemented, "grpc: Decompressor is not installed for grpc-encoding " + in_quotes(metadata("grpc-encoding")));
   }
   if (deadline_ && *deadline_ <= started_at_) return cancel_call(CancelReason::kDeadlineExceeded);
   arm_timer();
