@@ -27,3 +27,5 @@ configure_file("${CMAKE_BINARY_DIR}/doctest_main.cc.in" "${CMAKE_BINARY_DIR}/doc
 add_library(etcdpp_doctest_main STATIC "${CMAKE_BINARY_DIR}/doctest_main.cc")
 target_compile_options(etcdpp_doctest_main PRIVATE -Og)
 target_link_libraries(etcdpp_doctest_main PUBLIC doctest::doctest)
+# Without a try block around each assertion, tests compile in three quarters of the time.
+target_compile_definitions(etcdpp_doctest_main PUBLIC DOCTEST_CONFIG_SUPER_FAST_ASSERTS)

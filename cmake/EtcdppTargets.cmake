@@ -4,7 +4,10 @@ set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_VISIBILITY_PRESET hidden)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # we have no modules, and the scan would turn unity builds off
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+# No object names the folder of the sources, so packages are reproducible, and clones share one ccache.
+add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
 
 option(ETCDPP_WERROR "Warnings are errors" OFF)
 option(ETCDPP_UNITY "Compile several files of a room at a time: half of the time, and more to do again after a change" OFF)
