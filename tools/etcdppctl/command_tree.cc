@@ -97,6 +97,7 @@ int run(const std::string& program, const std::vector<std::string>& arguments, I
     return failure.exit_code;
   };
 
+  if (arguments.size() == 1 && arguments[0] == "--version") return run(program, {"version"}, io);
   auto found = find_command(root_command(program), program, arguments);
   if (!found) return report({kError, found.error()});
   Flags flags(flags_of(*found));

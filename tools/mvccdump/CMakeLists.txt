@@ -1,6 +1,6 @@
 etcdpp_add_packaged_tool(mvccdump
   SOURCES main.cc caveats.cc whole_state.cc
-  DEPS etcdpp::inspect etcdpp::recovery CLI11::CLI11)
+  DEPS etcdpp::inspect etcdpp::recovery CLI11::CLI11 etcdpp_release)
 
 etcdpp_add_test(mvccdump_test
   SOURCES tool_test.cc

@@ -19,6 +19,7 @@
 #include <etcdpp/inspect/database/command.h>
 
 #include "caveats.h"
+#include "release.h"
 
 namespace {
 
@@ -26,14 +27,14 @@ using namespace etcdpp;
 namespace database = inspect::database;
 using database::Exit;
 
-constexpr const char* kAbout =
-    "Shows the contents of a database of etcdpp (LMDB) or etcd (bbolt). It takes no lock, and writes only the files that you\n"
-    "name for salvage and export. You can use it on the directory of a running member: each answer is then that of one\n"
-    "commit. If the log of a stopped member has later writes than its database, export applies them to a copy. In all other\n"
-    "cases, a note on standard error says what the answer may lack. Each command also checks the files of a stopped member, and\n"
-    "says there if they are damaged, and whether a start would repair or refuse them.";
+constexpr const char* kAbout = "Shows the contents of a database of etcdpp (LMDB) or etcd (bbolt), even if it is damaged, and checks it.";
 constexpr const char* kFooter = R"(PATH is a data directory of etcdpp or etcd, a database file in it, or a saved snapshot. It may also come before the
 command. A PATH without a command means `meta PATH`.
+
+mvccdump takes no lock, and writes only the files that you name for salvage and export. You can use it on the directory of
+a running member: each answer is then that of one commit. If the WAL of a stopped member has later writes than its database,
+export applies them to a copy. In all other cases, a note on standard error says what the answer may lack. Each command also
+checks the files of a stopped member, and says there if they are damaged, and whether a start would repair or refuse them.
 
 Examples:
   mvccdump default.etcd                                 ids, index, term, compaction, versions, rows
@@ -248,6 +249,7 @@ int parse_and_run(int argc, char** argv, base::StandardOutput& standard_output) 
 
   CLI::App app(kAbout, "mvccdump");
   app.footer(kFooter);
+  app.set_version_flag("--version", std::string("mvccdump version: ") + etcdpp::release());
   app.require_subcommand(1);
   database::Options options;
   std::string output = "table", bucket, only_key, shell;

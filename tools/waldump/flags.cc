@@ -5,6 +5,8 @@
 
 #include <CLI/CLI.hpp>
 
+#include "release.h"
+
 namespace etcdpp::waldump {
 
 namespace {
@@ -188,6 +190,7 @@ Parsed parse_command_line(int argc, char** argv) {
   Texts texts;
   inspect::log::DumpOptions& options = request.options;
   CLI::App app("Shows the contents of a write-ahead log of etcd or etcdpp, even if it is damaged, and checks it. Read-only.", "waldump");
+  app.set_version_flag("--version", std::string("waldump version: ") + release());
   app.get_formatter()->column_width(34);
   app.add_option("PATH", request.paths, "data directories, log directories or single segments");
   app.add_option("--wal-dir", texts.wal_dir, "a log directory, as for etcd's --wal-dir; the same as a PATH")->type_name("DIR");

@@ -137,8 +137,7 @@ class Parser {
     const OldFlag* old = find_old_flag(name);
     if (!flag && !old && name != "config-file") {
       if (name != "help" && name != "h") return usage_error("flag provided but not defined: -" + name);
-      result_.err = kUsage;
-      result_.out = help_text();
+      result_.out = "etcdppd is a distributed key-value store that replaces etcd.\n\n" + std::string(kUsage) + help_text();
       return false;
     }
     const bool boolean = old ? is_boolean(*old) : flag && is_boolean(*flag);

@@ -150,7 +150,7 @@ def help_of(*command):
         if heading := re.fullmatch(r"(\w+).*:", line):
             items = sections[heading[1]] = []
         elif item := re.match(r"  (?:-\w,)?([\w-]+)(?:\{\w+\})?( (?!Excludes)[A-Z])?", line):
-            items += [] if item[1] == "--help" else [(item[1], bool(item[2]))]
+            items += [] if item[1] in ("--help", "--version") else [(item[1], bool(item[2]))]
     return sections
 
 

@@ -61,6 +61,7 @@ Command member_repair_command() {
       .summary = "Has the leader refill a member whose keys differ from those of a majority",
       .arguments = "<name or member id>",
       .details =
+          "Replaces the data of a member whose keys differ from those of the majority with a copy from the leader.\n"
           "The member compares its HashKV with those of the others, and refuses unless a majority agrees against it.\n"
           "It keeps its id, and its old files stay in member/damaged-TIME. With authentication on, this needs root.",
       .examples = "$ etcdppctl member repair m3",
