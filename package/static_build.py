@@ -7,6 +7,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import profile_origin
 import sysroot
 from shell import ROOT, run, say
 
@@ -31,6 +32,7 @@ class Build:
         self.sources = Path(cache["CMAKE_HOME_DIRECTORY"]).resolve()
         self.sysroot = Path(cache["CMAKE_SYSROOT"]).resolve() if "CMAKE_SYSROOT" in cache else None
         self.architecture = "arm64" if self.sysroot else own_architecture()
+        self.profile_compiler = cache["CMAKE_CXX_COMPILER"] if cache.get("ETCDPP_PROFILE") == "use" else None
 
     def program(self, name: str) -> Path:
         return self.folder / "static" / name
@@ -86,6 +88,9 @@ class Build:
             arrived = max((path.stat().st_ctime_ns for path in inputs if path.exists()), default=0)
             if output.is_file() and output.name != "build.ninja" and output.stat().st_mtime_ns < arrived:
                 output.unlink()
+        if self.profile_compiler:
+            for text in profile_origin.mismatches(self.sources, profile_origin.compiler_version(self.profile_compiler)):
+                say(f"warning: {text}")
         say(f"building the programs for {self.architecture} in {self.folder}")
         failure = "the static programs could not be built; `scripts/setup --package` installs what they need"
         run_visibly("cmake", "--build", self.folder, "--target", "static_programs", failure=failure)
