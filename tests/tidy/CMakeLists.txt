@@ -9,8 +9,10 @@ add_test(NAME tidy_headers
 add_test(NAME tidy_locks
   COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/locks.py" "${CMAKE_SOURCE_DIR}" "${CMAKE_BINARY_DIR}/tidy/locks"
     "$<TARGET_PROPERTY:etcdpp_messages,BINARY_DIR>/gen")
+add_test(NAME tidy_std_names
+  COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/std_names.py" "${CMAKE_SOURCE_DIR}" "${CMAKE_CXX_COMPILER}")
 set_tests_properties(tidy_locks PROPERTIES SKIP_RETURN_CODE 77)
-set_tests_properties(tidy_self_test tidy tidy_headers tidy_locks PROPERTIES LABELS "tidy" TIMEOUT 600)
+set_tests_properties(tidy_self_test tidy tidy_headers tidy_locks tidy_std_names PROPERTIES LABELS "tidy" TIMEOUT 600)
 
 foreach(linter clang_format clang_tidy ruff mypy gofmt go_vet shellcheck eslint tsc)
   add_test(NAME lint_${linter}
