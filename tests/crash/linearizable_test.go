@@ -77,10 +77,22 @@ func TestLinearizableOverCrashes(t *testing.T) {
 			}
 		}()
 	}
+	performed := func() int {
+		mu.Lock()
+		defer mu.Unlock()
+		return len(operations)
+	}
 	var starts []int64
 	random := rand.New(rand.NewPCG(uint64(mode.seed), 2))
 	for crash := range crashes {
 		time.Sleep(time.Duration(100+random.IntN(300)) * time.Millisecond)
+		// A slow machine gets the time for a hundred operations per crash.
+		for deadline := time.Now().Add(2 * time.Minute); performed() < 100*(crash+1) && !t.Failed(); time.Sleep(10 * time.Millisecond) {
+			up.open()
+			if time.Now().After(deadline) {
+				t.Errorf("the clients make no progress after %d operations", performed())
+			}
+		}
 		if err := mode.Crash(server, crash); err != nil {
 			t.Error(err)
 			break
@@ -106,9 +118,6 @@ func TestLinearizableOverCrashes(t *testing.T) {
 		}
 	}
 	t.Logf("mode %s, seed %d: %d operations over %d crashes, %d of unknown outcome", mode.Name, mode.seed, len(operations), crashes, unknown)
-	if len(operations) < 100*crashes {
-		t.Errorf("only %d operations: the run proves too little", len(operations))
-	}
 	for _, fault := range history.CheckRevisions(operations) {
 		t.Error(fault)
 	}

@@ -59,7 +59,9 @@ func (m *CrashMode) Options(dataDir string, flags ...string) harness.Options {
 	options := harness.Options{DataDir: dataDir, Flags: flags}
 	if m.preload != "" {
 		options.Env = append(options.Env,
-			"LD_PRELOAD="+m.preload, "ETCDPP_CRASH_DIR="+dataDir, "ETCDPP_CRASH_SEED="+strconv.FormatInt(m.seed, 10))
+			// A path in LD_PRELOAD cannot contain a space.
+			"LD_LIBRARY_PATH="+filepath.Dir(m.preload), "LD_PRELOAD="+filepath.Base(m.preload),
+			"ETCDPP_CRASH_DIR="+dataDir, "ETCDPP_CRASH_SEED="+strconv.FormatInt(m.seed, 10))
 	}
 	return options
 }

@@ -22,6 +22,7 @@ except OSError as error:
     print(error.strerror)
 """
 
-environment = os.environ | {"LD_PRELOAD": sys.argv[1], "ETCDPP_PAUSES": "1"}
+folder, library = os.path.split(sys.argv[1])  # a path in LD_PRELOAD cannot contain a space
+environment = os.environ | {"LD_LIBRARY_PATH": folder, "LD_PRELOAD": library, "ETCDPP_PAUSES": "1"}
 said = subprocess.run([sys.executable, "-c", BUSY], env=environment, stdout=subprocess.PIPE, text=True, check=True)
 assert said.stdout == "Bad file descriptor\n", said.stdout

@@ -18,7 +18,7 @@ struct Ended {
 // The command line decides where standard error goes.
 Ended bash(const std::string& words) {
   Ended ended;
-  const std::string command = "bash -c 'set -o pipefail; mvccdump() { " MVCCDUMP " \"$@\"; }; " + words + "'";
+  const std::string command = "bash -c 'set -o pipefail; mvccdump() { \"" MVCCDUMP "\" \"$@\"; }; " + words + "'";
   std::FILE* pipe = ::popen(command.c_str(), "r");
   REQUIRE(pipe != nullptr);
   char buffer[4096];

@@ -29,7 +29,7 @@ struct Run {
 
 // Runs waldump and returns its standard output and error together. `tail` is appended to the command line of the shell.
 Run run(const std::string& arguments, const std::string& tail = "") {
-  const std::string command = "set -o pipefail; { " WALDUMP " " + arguments + "; } 2>&1 " + tail;
+  const std::string command = "set -o pipefail; { \"" WALDUMP "\" " + arguments + "; } 2>&1 " + tail;
   FILE* pipe = ::popen(("bash -c '" + command + "'").c_str(), "r");
   REQUIRE(pipe != nullptr);
   Run result{0, ""};

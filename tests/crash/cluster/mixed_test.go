@@ -160,6 +160,7 @@ func (s *mixed) leases() {
 		_, err = owner.Client().Put(s.call(), key, "", clientv3.WithLease(lease.ID))
 		s.must("put with a lease through "+owner.Name, err)
 		for _, other := range s.c.Members {
+			began := time.Now()
 			renewed, err := other.Client().KeepAliveOnce(s.call(), lease.ID)
 			s.must("renew a lease through "+other.Name, err)
 			if renewed.TTL != 60 {
@@ -167,7 +168,7 @@ func (s *mixed) leases() {
 			}
 			left, err := other.Client().TimeToLive(s.call(), lease.ID, clientv3.WithAttachedKeys())
 			s.must("look at a lease through "+other.Name, err)
-			if left.TTL < 55 || left.GrantedTTL != 60 || len(left.Keys) != 1 || string(left.Keys[0]) != key {
+			if float64(left.TTL) < 59-time.Since(began).Seconds() || left.GrantedTTL != 60 || len(left.Keys) != 1 || string(left.Keys[0]) != key {
 				s.t.Fatalf("%s says of a renewed lease of 60 s with one key: %+v", other.Name, left)
 			}
 		}

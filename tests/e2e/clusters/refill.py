@@ -139,7 +139,7 @@ def under_etcd():
         return skip("a leader of etcd", "there is no Go to build it")
     under_leader_of(os.path.join(tools, "etcd"))
     if not os.path.exists(older := os.environ.get("ETCD_35", os.path.join(tools, "etcd-3.5"))):
-        return skip("a leader of etcd 3.5", "there is no such program")
+        return None  # the long test `damages` builds it, and refills members under it
     return under_leader_of(older)
 
 

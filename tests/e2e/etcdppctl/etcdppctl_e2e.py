@@ -56,6 +56,7 @@ def match(arguments, pattern, rc=0, **how):
     code, stdout, stderr = run(*arguments, **how)
     check(f"{' '.join(arguments)}: output matches {pattern}", bool(re.fullmatch(pattern, stdout, re.S)) or stdout + stderr, True)
     check(f"{' '.join(arguments)}: exit code", code, rc)
+    return stdout
 
 
 def key_value():
@@ -104,11 +105,14 @@ def transactions():
 
 def leases():
     match(["lease", "grant", "100"], r"lease [0-9a-f]{16} granted with TTL\(100s\)\n")
+    granted = time.monotonic()
     lease = run("lease", "grant", "300")[1].split()[1]
     expect(["put", "l1", "v", "--lease", lease], "OK\n")
     expect(["put", "l2", "v", "--lease=" + lease], "OK\n")
-    match(["lease", "timetolive", lease, "--keys"],
-          rf"lease {lease} granted with TTL\(300s\), remaining\((299|300)s\), attached keys\(\[(l1 l2|l2 l1)\]\)\n")
+    said = match(["lease", "timetolive", lease, "--keys"],
+                 rf"lease {lease} granted with TTL\(300s\), remaining\(\d+s\), attached keys\(\[(l1 l2|l2 l1)\]\)\n")
+    left = int(re.search(r"remaining\((\d+)", said)[1])
+    check(f"{left} s are left of the lease", 299 - (time.monotonic() - granted) <= left <= 300, True)
     expect(["lease", "keep-alive", "--once", lease], f"lease {lease} keepalived with TTL(300)\n")
     check("lease list names the lease", lease in run("lease", "list")[1], True)
     expect(["lease", "revoke", lease], f"lease {lease} revoked\n")

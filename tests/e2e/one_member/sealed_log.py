@@ -111,10 +111,9 @@ def with_etcd():
         print("SKIPPED: there is no Go to build the real etcd")
         return
     goes_to_etcd_and_back("3.7", os.path.join(tools, "etcd"))
+    # The long test `migration` builds etcd 3.5, and starts it on sealed logs.
     if os.path.exists(older := os.environ.get("ETCD_35", os.path.join(tools, "etcd-3.5"))):
         goes_to_etcd_and_back("3.5", older)
-    else:
-        print("SKIPPED: there is no etcd 3.5; the long test `migration` builds it, and starts it on sealed logs")
 
     start(at("theirs"), server=os.path.join(tools, "etcd")).must_be_ready().end()
     killed_member("theirs")

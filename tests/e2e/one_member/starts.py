@@ -78,7 +78,7 @@ def systemd():
     if shutil.which("systemd-analyze"):
         path = os.path.join(WORK, "etcdppd.service")
         with open(path, "w") as f:
-            f.write(member.read(os.path.join(REPOSITORY, "dist", "systemd", "etcdppd.service")).replace("/usr/bin/etcdppd", SERVER).replace("=etcd\n", "=root\n"))
+            f.write(member.read(os.path.join(REPOSITORY, "dist", "systemd", "etcdppd.service")).replace("/usr/bin/etcdppd", f'"{SERVER}"').replace("=etcd\n", "=root\n"))
         judged = subprocess.run(["systemd-analyze", "verify", path], capture_output=True, text=True, timeout=30)
         check("systemd finds nothing wrong with the unit", judged.returncode == 0 and "etcdppd.service" not in judged.stderr, judged)
     else:

@@ -53,7 +53,8 @@ class Disk:
             with contextlib.suppress(FileNotFoundError):
                 os.remove(name)
         if self.kind == "tmpfs":
-            subprocess.run(["mount", "-o", f"remount,size={self.megabytes + 300}m", self.path], check=True)
+            options = ["--options-mode", "ignore", "-o", f"remount,size={self.megabytes + 300}m"]
+            subprocess.run(["mount", *options, self.path], check=True)
 
     def unmount(self):
         subprocess.run(["umount", "-l", self.path], check=True)

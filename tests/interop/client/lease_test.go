@@ -104,13 +104,14 @@ func leaseMove(f *fixture) {
 }
 
 func leaseTimeToLive(f *fixture) {
+	began := time.Now()
 	id := f.grant(600)
 	f.put("b", "x", clientv3.WithLease(id))
 	f.put("a", "x", clientv3.WithLease(id))
 	r, err := f.client.TimeToLive(f.ctx, id, clientv3.WithAttachedKeys())
 	f.noError(err)
 	equal(f, "granted TTL", r.GrantedTTL, 600)
-	if r.TTL < 590 || r.TTL > 600 {
+	if float64(r.TTL) < 599-time.Since(began).Seconds() || r.TTL > 600 {
 		f.Fatalf("TTL %d of 600", r.TTL)
 	}
 	var keys []string
