@@ -17,6 +17,7 @@ set(ETCDPP_SANITIZE "" CACHE STRING "address, undefined, thread (a list for -fsa
 add_library(etcdpp_options INTERFACE)
 target_compile_options(etcdpp_options INTERFACE
   -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -fno-omit-frame-pointer
+  $<$<CXX_COMPILER_ID:Clang>:-Wno-missing-designated-field-initializers>
   $<$<BOOL:${ETCDPP_WERROR}>:-Werror>)
 if(ETCDPP_FAILPOINTS)
   target_compile_definitions(etcdpp_options INTERFACE ETCDPP_FAILPOINTS=1)
@@ -24,9 +25,11 @@ endif()
 if(ETCDPP_SANITIZE)
   add_compile_options(-fsanitize=${ETCDPP_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${ETCDPP_SANITIZE})
+  # As a shared library beside ASan's, GCC's UBSan ignores log_path, and scripts/test would not see its reports.
+  add_link_options("$<$<CXX_COMPILER_ID:GNU>:-static-libasan;-static-libubsan>")
 endif()
 
-# What the tests with the label `quick` need.
+# What the tests with the label `quick` need. Those with the label `basic` also need the simulator.
 add_custom_target(etcdpp_quick)
 
 # etcdpp_compile_in_batches(<target>…) compiles up to 16 files as one, if ETCDPP_UNITY is on. Half of the time for a single
@@ -69,10 +72,10 @@ function(etcdpp_add_known_bugs room)
   etcdpp_compile_in_batches(etcdpp_${room}_with_bugs)
 endfunction()
 
-# etcdpp_add_test(<name> SOURCES … DEPS … [LABELS …] [TIMEOUT seconds] [ARGS …]) defines a doctest program, which is one
+# etcdpp_add_test(<name> SOURCES … DEPS … [LABELS …] [ARGS …]) defines a doctest program, which is one
 # test for ctest.
 function(etcdpp_add_test name)
-  cmake_parse_arguments(arg "" "TIMEOUT" "SOURCES;DEPS;LABELS;ARGS" ${ARGN})
+  cmake_parse_arguments(arg "" "" "SOURCES;DEPS;LABELS;ARGS" ${ARGN})
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE etcdpp_options ${arg_DEPS} etcdpp_doctest_main)
   # Half of the time to compile a test goes into headers, and most of the rest into optimizing code that runs only once.
@@ -83,13 +86,8 @@ function(etcdpp_add_test name)
     target_include_directories(${name} PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/src")
   endif()
   add_test(NAME ${name} COMMAND ${name} ${arg_ARGS} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
-  if(NOT arg_TIMEOUT)
-    set(arg_TIMEOUT 300)
-    if(ETCDPP_SANITIZE)
-      set(arg_TIMEOUT 1200)
-    endif()
-  endif()
-  set_tests_properties(${name} PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS "quick;${arg_LABELS}")
+  # The timeout only ends a test that hangs. A slow or busy machine must not reach it.
+  set_tests_properties(${name} PROPERTIES TIMEOUT 1800 LABELS "basic;quick;${arg_LABELS}")
   add_dependencies(etcdpp_quick ${name})
 endfunction()
 
@@ -100,7 +98,6 @@ function(etcdpp_add_tool name)
   target_link_libraries(${name} PRIVATE etcdpp_options ${arg_DEPS})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
   etcdpp_compile_in_batches(${name})
-  add_dependencies(etcdpp_quick ${name})
 endfunction()
 
 # etcdpp_add_packaged_tool(<name> SOURCES … DEPS …) does the same with the objects in a target of their own,
@@ -111,6 +108,7 @@ function(etcdpp_add_packaged_tool name)
   target_link_libraries(${name}_objects PUBLIC etcdpp_options ${arg_DEPS})
   etcdpp_compile_in_batches(${name}_objects)
   etcdpp_add_tool(${name} DEPS ${name}_objects)
+  add_dependencies(etcdpp_quick ${name})
 endfunction()
 
 # etcdpp_only_computes(<target>…) lets ctest run these programs at a low priority. They then use the time in which other

@@ -1,7 +1,8 @@
 # The page of `etcdppctl ui`, and the answers to its questions. The server does not link this library.
+set(script_folders /usr/share/nodejs /usr/lib/nodejs /usr/local/lib/node_modules "${PROJECT_SOURCE_DIR}/build/tools/usr/share/nodejs")
 find_file(ETCDPP_D3 d3.min.js
-  PATHS /usr/share/nodejs/d3/dist /usr/lib/nodejs/d3/dist /usr/local/lib/node_modules/d3/dist
-  NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH
+  PATHS ${script_folders} PATH_SUFFIXES d3/dist
+  NO_CACHE NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH
   DOC "d3.min.js of d3 5 or newer, which becomes a part of etcdppctl")
 set(d3_head "")
 if(EXISTS "${ETCDPP_D3}" AND NOT IS_DIRECTORY "${ETCDPP_D3}")
@@ -9,15 +10,15 @@ if(EXISTS "${ETCDPP_D3}" AND NOT IS_DIRECTORY "${ETCDPP_D3}")
 endif()
 if(NOT d3_head MATCHES "d3js.org.* v([5-9]|[1-9][0-9])\\.")
   message(FATAL_ERROR "etcdppctl needs d3 5 or newer for the plots of `ui`, but ETCDPP_D3 is ${ETCDPP_D3}. Run scripts/setup, "
-    "which installs the package node-d3, or name dist/d3.min.js of npm's package d3: cmake -DETCDPP_D3=/path/to/d3.min.js")
+    "which fetches it, or name dist/d3.min.js of npm's package d3: cmake -DETCDPP_D3=/path/to/d3.min.js")
 endif()
 find_file(ETCDPP_JSDIFF diff.js
-  PATHS /usr/share/nodejs/diff/dist /usr/lib/nodejs/diff/dist /usr/local/lib/node_modules/diff/dist
-  NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH
+  PATHS ${script_folders} PATH_SUFFIXES diff/dist
+  NO_CACHE NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH
   DOC "diff.js of jsdiff 4 or newer, which becomes a part of etcdppctl")
 if(NOT EXISTS "${ETCDPP_JSDIFF}" OR IS_DIRECTORY "${ETCDPP_JSDIFF}")
   message(FATAL_ERROR "etcdppctl needs jsdiff for the differences in `ui`, but ETCDPP_JSDIFF is ${ETCDPP_JSDIFF}. Run scripts/setup, "
-    "which installs the package node-diff, or name dist/diff.js of npm's package diff: cmake -DETCDPP_JSDIFF=/path/to/diff.js")
+    "which fetches it, or name dist/diff.js of npm's package diff: cmake -DETCDPP_JSDIFF=/path/to/diff.js")
 endif()
 
 # Each module comes after those that it imports.

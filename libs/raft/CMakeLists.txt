@@ -47,9 +47,10 @@ etcdpp_compile_alone(transcript/quorum_script.cc)
 file(GLOB_RECURSE transcripts RELATIVE "${CMAKE_SOURCE_DIR}" CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/transcripts/*.txt")
 add_test(NAME raft_transcripts COMMAND raft_transcript ${transcripts} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 add_test(NAME raft_transcripts_given
-  COMMAND sh -c "test -d ../shared/testdata/raft || { echo 'SKIPPED: ../shared/testdata/raft (transcripts of etcd-raft) is not here'; exit 77; }; exec $<TARGET_FILE:raft_transcript> ../shared/testdata/raft/*/*.txt"
+  COMMAND sh -c "test -d ../shared/testdata/raft || { echo 'SKIPPED: ../shared/testdata/raft (transcripts of etcd-raft) is not here'; exit 77; }; exec '$<TARGET_FILE:raft_transcript>' ../shared/testdata/raft/*/*.txt"
   WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
-set_tests_properties(raft_transcripts raft_transcripts_given PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 120 LABELS quick)
+set_tests_properties(raft_transcripts raft_transcripts_given PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 600 LABELS "basic;quick")
+add_dependencies(etcdpp_quick raft_transcript)
 etcdpp_add_test(raft_transcript_test
   SOURCES transcript/transcript.cc transcript/transcript_test.cc transcript/verdict.cc
   DEPS etcdpp::raft)

@@ -17,7 +17,7 @@ etcdpp_add_test(transport_tls_test
 # A real etcd of version 3.7.4, which `tests/interop/run` has built.
 etcdpp_add_test(transport_etcd_test
   SOURCES src/etcd_peer_test.cc
-  DEPS etcdpp::transport etcdpp::proto etcdpp_test_support
-  LABELS interop)
+  DEPS etcdpp::transport etcdpp::proto etcdpp_test_support)
+set_property(TEST transport_etcd_test PROPERTY LABELS quick interop)
 set_property(TEST transport_etcd_test APPEND PROPERTY ENVIRONMENT "ETCD=${CMAKE_BINARY_DIR}/interop/etcd")
 etcdpp_tests_use_etcd(transport_etcd_test)

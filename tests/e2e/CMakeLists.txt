@@ -1,6 +1,8 @@
 # The programs as a user starts them. Each script in a folder is a test of the same name; support/ has their modules.
 file(GLOB scripts CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" */*.py)
 list(FILTER scripts EXCLUDE REGEX "^support/")
+# These need an earlier release, so only tests/long has them.
+list(FILTER scripts EXCLUDE REGEX "/(rolling|users)_upgrade.py$")
 foreach(script IN LISTS scripts)
   get_filename_component(subject "${script}" DIRECTORY)
   get_filename_component(name "${script}" NAME_WE)
@@ -9,8 +11,10 @@ foreach(script IN LISTS scripts)
   etcdpp_tests_use_etcd(${name})
 endforeach()
 
+# A basic test needs no root, no real etcd, and no program that `scripts/setup --basic-tests` does not provide.
 set_property(TEST etcdppctl_e2e readme_session cluster_view bad_calls bad_flags operator_view backup_page released_data
-  APPEND PROPERTY LABELS quick)
+  APPEND PROPERTY LABELS basic quick)
+set_property(TEST first_hour tls_client restored_cluster APPEND PROPERTY LABELS basic)
 
 # The build fetches MinIO, so that no test has to wait for it.
 add_test(NAME minio_fetched COMMAND python3 "${CMAKE_CURRENT_SOURCE_DIR}/support/buckets.py")

@@ -64,3 +64,5 @@ foreach(bug unsynced-log unsynced-database lost-event early-progress index-befor
   add_test(NAME sim_finds_${bug} COMMAND etcdpp_sim --seeds 400 --bug ${bug} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
   set_tests_properties(sim_finds_${bug} PROPERTIES LABELS sim TIMEOUT 600)
 endforeach()
+
+set_tests_properties(sim sim_cluster sim_users sim_damage sim_repairs PROPERTIES LABELS "basic;sim" TIMEOUT 1800 COST 100)

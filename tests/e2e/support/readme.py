@@ -27,7 +27,7 @@ def session(text, heading):
     for step in steps:
         while step[1] and not step[1][-1]:
             step[1].pop()
-    return [step for step in steps if not step[0].startswith("alias ")]
+    return [step for step in steps if not step[0].startswith(("alias ", "export "))]
 
 
 def run(command, environment, lines_wanted, endless):

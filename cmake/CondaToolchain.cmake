@@ -1,0 +1,10 @@
+# The compiler and the libraries of conda-forge, which scripts/setup has installed in build/tools/conda.
+get_filename_component(conda "${CMAKE_CURRENT_LIST_DIR}/../build/tools/conda" ABSOLUTE)
+set(CMAKE_C_COMPILER "${conda}/bin/${CMAKE_HOST_SYSTEM_PROCESSOR}-conda-linux-gnu-gcc")
+set(CMAKE_CXX_COMPILER "${conda}/bin/${CMAKE_HOST_SYSTEM_PROCESSOR}-conda-linux-gnu-g++")
+set(CMAKE_PREFIX_PATH "${conda}")
+set(CMAKE_BUILD_RPATH "${conda}/lib")
+
+# The libraries of the system were built for another C++ library, and must not be mixed with these.
+set(CMAKE_FIND_ROOT_PATH "${conda}")
+set(CMAKE_FIND_ROOT_PATH_MODE_PACKAGE ONLY)
