@@ -15,6 +15,7 @@ import subprocess
 import sys
 import tempfile
 
+import page
 from member import ENV, Member, check, end
 from readme import play, session
 
@@ -22,12 +23,27 @@ CTL, SERVER = sys.argv[1], sys.argv[2]
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..")
 
 
-def first_session(steps):
+def forensic_session(steps, work, environment):
+    check("README.md has the session with the forensic tools", len(steps) >= 6, steps)
+    os.mkdir(os.path.join(work, "build"))
+    path = os.path.dirname(os.path.abspath(SERVER)) + os.pathsep + environment["PATH"]
+    for command, expected in steps:
+        done = subprocess.run(["bash", "-c", command], cwd=work, env=environment | {"PATH": path}, capture_output=True, text=True, timeout=120)
+        check(command, done.returncode == 0 and re.fullmatch(page.pattern(expected or ["..."]), done.stdout), done)
+
+
+def sessions_in_order(text):
+    """The member of the first session serves until the end. It has the default peer URL, from which its ids come."""
+    steps = session(text, "A first session")
     check("README.md has its first session", len(steps) >= 6, steps)
     work = tempfile.mkdtemp(prefix="readme-session-")
-    server = Member(CTL, SERVER, os.path.join(work, "data"), {"--name": "default"}, own_peer_url=True).must_be_ready()
+    flags = {"--name": "default", "--initial-advertise-peer-urls": None, "--initial-cluster": None}
+    server = Member(CTL, SERVER, os.path.join(work, "default.etcd"), flags).must_be_ready()
+    environment = ENV | {"ETCDCTL_ENDPOINTS": f"http://127.0.0.1:{server.port}"}
     try:
-        play(steps, ENV | {"ETCDCTL_API": "3", "ETCDCTL_ENDPOINTS": f"http://127.0.0.1:{server.port}", "CTL": CTL})
+        play(steps, environment | {"ETCDCTL_API": "3", "CTL": CTL})
+        three_members(session(text, "Three members"))
+        forensic_session(session(text, "When something has gone wrong"), work, environment)
     finally:
         server.end()
         shutil.rmtree(work)
@@ -51,9 +67,9 @@ def three_members(steps):
     try:
         told = until("Three members serve clients on")
         directory = told.split()[-1].rstrip(".")
-        ports = dict(zip(("2379", "2389", "2399"), re.findall(r"127\.0\.0\.1:(\d+)", told)))
+        ports = dict(zip(("3379", "3389", "3399"), re.findall(r"127\.0\.0\.1:(\d+)", told)))
         until("Ctrl-C ends all")
-        play([(re.sub(r"\b23[789]9\b", lambda port: ports[port.group()], command), expected) for command, expected in steps], ENV | {"ETCDCTL_API": "3", "CTL": CTL}, typed)
+        play([(re.sub(r"\b33[789]9\b", lambda port: ports[port.group()], command), expected) for command, expected in steps], ENV | {"ETCDCTL_API": "3", "CTL": CTL}, typed)
     finally:
         os.killpg(process.pid, signal.SIGINT)
         process.wait(60)
@@ -78,8 +94,7 @@ def three_members_with_tls():
 def main():
     with open(os.path.join(ROOT, "README.md"), encoding="utf-8") as file:
         text = file.read()
-    first_session(session(text, "A first session"))
-    three_members(session(text, "Three members"))
+    sessions_in_order(text)
     three_members_with_tls()
     end()
 
