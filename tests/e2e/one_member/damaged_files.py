@@ -12,10 +12,10 @@ import struct
 import tarfile
 
 from member import check
-from robustness import Server, copy, database_of, filled, fresh, judge_refusal, patch, refused, run, skip, wal_of
+from robustness import Server, copy, database_of, filled, fresh, judge_refusal, patch, refused, run, wal_of
 from segments import frames
 
-SAMPLES = os.path.join("..", "shared", "testdata", "etcd", "c-wal-damage")
+SAMPLES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "samples", "etcd", "wal-damage")
 OFF = ("--self-repair", "off")
 
 
@@ -110,9 +110,6 @@ def torn_tails():
 
 
 def log_of_etcd():
-    if not os.path.isdir(SAMPLES):
-        skip("damaged logs of etcd", f"{SAMPLES} is not there")
-        return
     for sample in sorted(os.listdir(SAMPLES)):
         if sample.endswith(".tar.gz"):
             damaged = fresh("sample-" + sample)

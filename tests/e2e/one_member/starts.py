@@ -11,6 +11,7 @@ import signal
 import socket
 import subprocess
 import sys
+import tarfile
 import tempfile
 import time
 import urllib.request
@@ -20,7 +21,7 @@ from member import Member, check, check_equal, free_port
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
 REPOSITORY = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..")
-FIELD = os.path.join(REPOSITORY, "..", "shared", "testdata", "field")
+SAMPLES = os.path.join(REPOSITORY, "tests", "samples", "etcd")
 WORK = tempfile.mkdtemp(prefix="etcdpp-starts-")
 
 
@@ -161,11 +162,8 @@ def wait_for_client(server, what):
 # --- What a power cut or another program left.
 
 def field_directories():
-    source = os.path.join(FIELD, "db-older-than-snapshot")
-    if not os.path.isdir(source):
-        return skip("a database older than the log's snapshot", f"{source} is not there")
-    directory = os.path.join(WORK, "older")
-    subprocess.run(["cp", "-r", "--no-preserve=mode", source, directory], check=True)
+    with tarfile.open(os.path.join(SAMPLES, "stale-db-3.5", "datadir.tar.gz")) as tar:
+        tar.extractall(os.path.join(WORK, "older"))
     server = start("older")
     if check("a database older than the log's snapshot: starts", server.ready, server.log()[-2000:]):
         for i in range(1, 25):

@@ -10,9 +10,9 @@ import struct
 import tarfile
 
 from member import check
-from robustness import Server, copy, database_of, filled, fresh, patch, refused, run, skip, wal_of
+from robustness import Server, copy, database_of, filled, fresh, patch, refused, run, wal_of
 
-SAMPLES = os.path.join("..", "shared", "testdata", "etcd")
+SAMPLES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "samples", "etcd")
 
 
 def crc32c(data):
@@ -87,17 +87,13 @@ def incomplete():
 
 
 def of_etcd():
-    if not os.path.isdir(SAMPLES):
-        skip("data directories of etcd", f"{SAMPLES} is not there")
-        return
-
     def unpacked(name, sample):
         directory = fresh(name)
         with tarfile.open(os.path.join(SAMPLES, sample, "datadir.tar.gz")) as tar:
             tar.extractall(directory)
         return directory
 
-    taken = unpacked("taken", "a-datadir")
+    taken = unpacked("taken", "history")
     server = Server(taken, wait=False)
     check("data directory of etcd: taken over", server.await_ready(), server.log()[-1500:])
     server.end()
