@@ -7,4 +7,4 @@ etcdpp_add_library(bolt
 
 etcdpp_add_test(bolt_test
   SOURCES src/reader_test.cc src/writer_test.cc
-  DEPS etcdpp::bolt)
+  DEPS etcdpp::bolt etcdpp_test_support)

@@ -19,10 +19,8 @@
 namespace etcdpp::inspect::database {
 
 using test::Folder;
-using test::kSamples;
 using test::slurp;
 using test::spill_bytes;
-using test::unpack_sample;
 
 /// The result of a command.
 struct Answer {
@@ -40,7 +38,8 @@ struct Answer {
   }
 };
 
-inline Answer run(base::Result<Exit> (*command)(Context&), const Options& options, Format format = Format::kJson) {
+inline Answer run(base::Result<Exit> (*command)(Context&), const Options& options, Format format = Format::kJson,
+                  base::Env& env = base::posix_env()) {
   std::string text;
   Output out([&](base::BytesView bytes) {
     text += bytes;
@@ -48,7 +47,7 @@ inline Answer run(base::Result<Exit> (*command)(Context&), const Options& option
   });
   base::ProgressBar progress;
   Printer printer(out, format, options.full);
-  Context context{base::posix_env(), printer, progress, options};
+  Context context{env, printer, progress, options};
   auto exit = command(context);
   printer.end_table();
   out.flush();
@@ -103,8 +102,6 @@ class Member {
   Folder folder;
   std::unique_ptr<backend::Backend> backend;
 };
-
-inline nlohmann::json sample_json(const std::string& name) { return nlohmann::json::parse(slurp(kSamples + "/a-datadir/" + name)); }
 
 inline std::string unhex(std::string_view text) {
   std::string out;

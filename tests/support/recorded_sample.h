@@ -2,11 +2,13 @@
 
 #include <doctest/doctest.h>
 
+#include <cstdint>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
+#include <sstream>
 #include <string>
+#include <utility>
 
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/random.h>
@@ -29,20 +31,34 @@ class Folder {
 
 inline std::string slurp(const std::string& path) {
   std::ifstream in(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(in), {}};
+  std::ostringstream out;
+  out << in.rdbuf();
+  return std::move(out).str();
 }
 inline void spill_bytes(const std::string& path, const std::string& bytes) { std::ofstream(path, std::ios::binary | std::ios::trunc) << bytes; }
 
-inline const std::string kSamples = "../shared/testdata/etcd";
-/// Unpacks a recorded data directory of etcd into `folder`; false, and said so, where there is none.
-inline bool unpack_sample(const Folder& folder, const std::string& archive) {
-  if (!std::filesystem::exists(kSamples + "/" + archive)) {
-    MESSAGE("SKIPPED: ", kSamples, "/", archive, " is not there; nothing of a real etcd's is read");
-    return false;
-  }
-  const std::string command = "tar xzf '" + kSamples + "/" + archive + "' -C '" + folder.path() + "'";
+/// The path of a file that was recorded from etcd; see tests/samples/README.md. The test fails if it is missing.
+inline std::string sample_path(const std::string& name) {
+  std::string path = "tests/samples/etcd/" + name;
+  REQUIRE_MESSAGE(std::filesystem::exists(path), path, " is missing; run the test in the root of the repository");
+  return path;
+}
+
+/// Unpacks a recorded archive into an existing directory.
+inline void unpack_sample(const std::string& directory, const std::string& archive) {
+  const std::string command = "tar xzf '" + sample_path(archive) + "' -C '" + directory + "'";
   REQUIRE(std::system(command.c_str()) == 0);
-  return true;
+}
+
+/// A value from the numbers.txt of a sample. The test fails if it is missing.
+inline std::uint64_t sample_number(const std::string& sample, const std::string& name) {
+  std::ifstream in(sample_path(sample + "/numbers.txt"));
+  std::uint64_t value = 0;
+  for (std::string found; in >> found >> value;) {
+    if (found == name) return value;
+  }
+  FAIL(sample, "/numbers.txt has no ", name);
+  return 0;
 }
 
 }  // namespace etcdpp::test

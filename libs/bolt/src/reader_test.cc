@@ -8,6 +8,7 @@
 #include <etcdpp/bolt/salvage.h>
 #include <etcdpp/bolt/trailer.h>
 #include <etcdpp/bolt/verify.h>
+#include <support/recorded_sample.h>
 
 #include "bolt_testing.h"
 #include "format.h"
@@ -16,18 +17,9 @@ namespace etcdpp::bolt {
 
 namespace {
 
-const std::string kSamples = "../shared/testdata/etcd";
-
-bool has_samples() {
-  if (std::filesystem::exists(kSamples)) return true;
-  MESSAGE("SKIPPED: ", kSamples, " is not there; nothing of a real etcd's is read");
-  return false;
-}
-
 // A file of a recorded data directory.
 std::string unpack_database(const Folder& folder, const std::string& archive) {
-  const std::string command = "tar xzf '" + kSamples + "/" + archive + "' -C '" + folder.path() + "'";
-  REQUIRE(std::system(command.c_str()) == 0);
+  test::unpack_sample(folder.path(), archive);
   return folder / "member/snap/db";
 }
 
@@ -81,13 +73,12 @@ void fix_checksum(std::string& bytes, std::size_t meta) {
 }  // namespace
 
 TEST_CASE("bolt: a recorded etcd's database has exactly the recorded rows") {
-  if (!has_samples()) return;
   const Folder folder;
-  const std::string db = unpack_database(folder, "a-datadir/datadir.tar.gz");
+  const std::string db = unpack_database(folder, "history/datadir.tar.gz");
   const std::string before = slurp(db);
   auto read = read_database(db);
   REQUIRE(read.has_value());
-  CHECK(hex_rows(*read) == slurp(kSamples + "/a-datadir/buckets-hex.txt"));
+  CHECK(hex_rows(*read) == slurp(test::sample_path("history/buckets-hex.txt")));
   const Verdict verdict = verdict_of(db);
   CHECK(verdict.whole());
   CHECK(verdict.buckets == 10);
@@ -95,7 +86,7 @@ TEST_CASE("bolt: a recorded etcd's database has exactly the recorded rows") {
   CHECK(salvage_all(db).rows == *read);
 
   // The snapshot was saved from that member a little later in the same history.
-  const std::string snapshot = kSamples + "/b-snapshot/snap.db";
+  const std::string snapshot = test::sample_path("history/snapshot.db");
   CHECK(check_trailer(base::posix_env(), snapshot).value() == Trailer::kRight);
   CHECK(verdict_of(snapshot).whole());
   const auto saved = read_database(snapshot);
@@ -105,9 +96,8 @@ TEST_CASE("bolt: a recorded etcd's database has exactly the recorded rows") {
 }
 
 TEST_CASE("bolt: a recorded database with auth on and a downgrade under way is read") {
-  if (!has_samples()) return;
   const Folder folder;
-  const std::string db = unpack_database(folder, "a2-auth-downgrade/datadir.tar.gz");
+  const std::string db = unpack_database(folder, "auth-downgrade/datadir.tar.gz");
   const auto read = read_database(db);
   REQUIRE(read.has_value());
   CHECK(read->at("auth").at("authEnabled") == std::string(1, '\1'));

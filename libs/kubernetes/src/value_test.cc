@@ -31,15 +31,11 @@ std::string stored(base::BytesView api_version, base::BytesView kind, base::Byte
 }
 std::string shown(base::BytesView value) { return to_yaml(describe("/registry/x", value, Secrets::kShown)); }
 
-const std::string kFolder = "../shared/testdata/kubernetes";
+const std::string kFolder = "tests/samples/kubernetes";
 
 }  // namespace
 
 TEST_CASE("kubernetes: the samples are shown as kubectl shows them") {
-  if (!std::filesystem::exists(kFolder)) {
-    MESSAGE("SKIPPED: ../shared/testdata/kubernetes (objects that Kubernetes has written) is not here");
-    return;
-  }
   int count = 0;
   for (const auto& file : std::filesystem::directory_iterator(kFolder)) {
     if (file.path().extension() != ".value") continue;

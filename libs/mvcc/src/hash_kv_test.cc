@@ -1,6 +1,5 @@
 #include <etcdpp/mvcc/hash_kv.h>
 
-#include <cstdio>
 #include <fstream>
 #include <map>
 #include <set>
@@ -104,13 +103,10 @@ TEST_CASE("hash: every HashKV and compaction hash of the walkthrough") {
 
 // A real etcd's database, row by row, and what it answered for every revision.
 TEST_CASE("hash: HashKV of a real etcd's database at every revision") {
-  const std::string folder = "../shared/testdata/etcd/a-datadir/";
+  const std::string folder = "tests/samples/etcd/history/";
   std::ifstream dump(folder + "buckets-hex.txt");
-  std::ifstream answers(folder + "hashkv-per-revision.jsonl");
-  if (!dump || !answers) {
-    std::printf("SKIPPED: %s is not there, so HashKV was not compared with a real etcd's database\n", folder.c_str());
-    return;
-  }
+  std::ifstream answers(folder + "hashkv.jsonl");
+  REQUIRE_MESSAGE((dump && answers), folder, " is missing; run the test in the root of the repository");
   StoreFixture f;
   std::string line, bucket;
   auto from_hex = [](const std::string& hex) {

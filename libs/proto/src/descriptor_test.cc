@@ -16,6 +16,7 @@
 #include <google/protobuf/descriptor.h>
 #include <leasepb/lease.pb.h>
 #include <snappb/snap.pb.h>
+#include <support/recorded_sample.h>
 #include <v3electionpb/v3election.pb.h>
 #include <v3lockpb/v3lock.pb.h>
 #include <versionpb/version.pb.h>
@@ -24,9 +25,6 @@
 using namespace google::protobuf;
 
 namespace {
-
-const char* const kFields = "../shared/spec/proto-fields.tsv";
-const char* const kServices = "../shared/spec/proto-services.tsv";
 
 std::vector<const FileDescriptor*> our_files() {
   return {mvccpb::KeyValue::descriptor()->file(),
@@ -44,8 +42,8 @@ std::vector<const FileDescriptor*> our_files() {
           v3electionpb::LeaderKey::descriptor()->file()};
 }
 
-std::vector<std::vector<std::string>> read_table(const char* path) {
-  std::ifstream in(path);
+std::vector<std::vector<std::string>> read_table(const char* name) {
+  std::ifstream in(etcdpp::test::sample_path(name));
   std::vector<std::vector<std::string>> rows;
   std::string line;
   std::getline(in, line);
@@ -58,19 +56,6 @@ std::vector<std::vector<std::string>> read_table(const char* path) {
     rows.push_back(std::move(row));
   }
   return rows;
-}
-
-bool absent(const char* path) {
-  if (std::ifstream(path)) return false;
-  MESSAGE("SKIPPED: ", std::string(path), " is not there; the schema is not compared with etcd's table");
-  return true;
-}
-
-// "etcdserverpb/rpc.proto" whichever tree the table found it in.
-std::string short_file(const std::string& path) {
-  const auto last = path.rfind('/');
-  const auto before = last == std::string::npos ? last : path.find_last_of("/:", last - 1);
-  return before == std::string::npos ? path : path.substr(before + 1);
 }
 
 std::string type_of(const FieldDescriptor& field) {
@@ -131,11 +116,10 @@ void compare(const std::set<std::string>& ours, const std::set<std::string>& the
 }  // namespace
 
 TEST_CASE("schema: every field, enum value and reservation is etcd's") {
-  if (absent(kFields)) return;
   std::set<std::string> theirs;
-  for (auto cells : read_table(kFields)) {
-    cells.resize(9);
-    theirs.insert(row({short_file(cells[0]), cells[1], cells[2], cells[3], cells[4], cells[5], cells[6], cells[7]}));
+  for (auto cells : read_table("schema/fields.tsv")) {
+    cells.resize(8);
+    theirs.insert(row({cells[0], cells[1], cells[2], cells[3], cells[4], cells[5], cells[6], cells[7]}));
   }
   std::set<std::string> ours;
   REQUIRE(versionpb::etcd_version_msg.number() == 50000);  // also what links its file in
@@ -154,9 +138,8 @@ TEST_CASE("schema: every field, enum value and reservation is etcd's") {
 }
 
 TEST_CASE("schema: every service and method is etcd's") {
-  if (absent(kServices)) return;
   std::set<std::string> theirs;
-  for (auto cells : read_table(kServices)) {
+  for (auto cells : read_table("schema/services.tsv")) {
     cells.resize(6);
     theirs.insert(row({cells[0], cells[1], cells[2], cells[3], cells[4], cells[5]}));
   }

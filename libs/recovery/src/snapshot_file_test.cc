@@ -38,20 +38,16 @@ std::string example(bool hash = true) {
 }  // namespace
 
 TEST_CASE("snapshot file: the facts are those of etcdutl") {
-  const std::string sample = test::kSamples + "/b-snapshot/snap.db";
-  if (!std::filesystem::exists(sample)) {
-    MESSAGE("SKIPPED: ", sample, " is not there; nothing of a real etcd's is read");
-    return;
-  }
+  const std::string sample = test::sample_path("history/snapshot.db");
   const auto file = SnapshotFile::open(base::posix_env(), sample);
   REQUIRE(file.has_value());
   CHECK((*file)->check_hash());
   const auto facts = (*file)->facts();
   REQUIRE(facts.has_value());
-  CHECK(facts->hash == 1519721279);
-  CHECK(facts->revision == 203);
-  CHECK(facts->keys == 75);
-  CHECK(facts->size == 77824);
+  CHECK(facts->hash == test::sample_number("history", "snapshot_hash"));
+  CHECK(facts->revision == test::sample_number("history", "snapshot_revision"));
+  CHECK(facts->keys == test::sample_number("history", "snapshot_keys"));
+  CHECK(facts->size == test::sample_number("history", "snapshot_size"));
   CHECK(facts->version == "3.7.0");
 }
 

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <regex>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -107,18 +106,15 @@ void check_equal(const std::vector<raft::Message>& a, const std::vector<raft::Me
   for (std::size_t i = 0; i < a.size(); ++i) CHECK(proto::encode_message(a[i]) == proto::encode_message(b[i]));
 }
 
-/// The body of a captured answer, whose chunks may end in the middle.
-std::string body_of_capture(const std::string& answer) {
-  std::string body;
-  for (std::size_t at = answer.find("\r\n\r\n") + 4; at < answer.size();) {
-    const std::size_t line = answer.find("\r\n", at);
-    if (line == std::string::npos) break;
-    const std::size_t size = std::stoul(answer.substr(at, line - at), nullptr, 16);
-    if (size == 0) break;
-    body += answer.substr(line + 2, size);
-    at = line + 2 + size + 2;
-  }
-  return body;
+/// A message in the format of the sample peer-streams.
+std::string recorded_form(const raft::Message& m) {
+  std::ostringstream out;
+  out << raft::to_string(m.type) << " to=" << m.to << " from=" << m.from << " term=" << m.term << " log_term=" << m.log_term
+      << " index=" << m.index << " commit=" << m.commit << " reject=" << std::boolalpha << m.reject
+      << " hint=" << m.reject_hint << " context=" << base::hex(base::BytesView(m.context));
+  for (const raft::Entry& entry : m.entries)
+    out << ' ' << raft::to_string(entry.type) << '/' << entry.term << '/' << entry.index << '/' << base::hex(entry.data.view());
+  return out.str();
 }
 
 }  // namespace
@@ -161,40 +157,31 @@ TEST_CASE("transport: what etcd sent in its streams is read as what it meant") {
   CHECK(bytes_of(again) == message_stream.substr(0, 36) + message_stream.substr(46) + message_stream.substr(36, 10));
 }
 
-TEST_CASE("transport: the captured streams of a whole cluster are read as the independent reader says") {
+TEST_CASE("transport: the captured streams of a whole cluster are read as etcd reads them") {
   test::Folder folder;
-  if (!test::unpack_sample(folder, "d-peerwire/captures.tar.gz")) return;
-  std::istringstream expected(test::slurp(test::kSamples + "/d-peerwire/decoded.txt"));
-  base::Random random(2);
-  std::vector<raft::Message> messages;
-  std::size_t at = 0, streams = 0, compared = 0;
-  const std::regex item(R"(<\s+\d+ (App |AppEntries\(|Msg).*)");
-  for (std::string line, connection; std::getline(expected, line);) {
-    if (line.starts_with("##### ")) {
-      CHECK(at == messages.size());
-      connection = folder / ("tap/" + line.substr(6));
-      messages.clear();
-      at = 0;
-    } else if (line.starts_with("> GET /raft/stream/")) {
-      const std::string answer = test::slurp(connection + ".server");
-      if (!answer.starts_with("HTTP/1.1 200")) continue;
-      ++streams;
-      if (line.find("/msgapp/") != std::string::npos) {
-        AppendStreamDecoder decoder(7, 8);
-        messages = decode_in_pieces(decoder, body_of_capture(answer), random);
-      } else {
-        MessageStreamDecoder decoder;
-        messages = decode_in_pieces(decoder, body_of_capture(answer), random);
-      }
-    } else if (std::regex_match(line, item)) {
-      REQUIRE(at < messages.size());
-      const raft::Message& m = messages[at++];
-      const std::string meaning = line.find("AppEntries(") != std::string::npos
-                                      ? "AppEntries(term=logTerm=" + std::to_string(m.term) + " prevIndex=" + std::to_string(m.index) + " commit=" + std::to_string(m.commit) + ")"
-                                      : raft::to_string(m.type) + " to=" + base::hex(m.to) + " from=" + base::hex(m.from);
-      CHECK_MESSAGE(line.find(meaning) != std::string::npos, line, " is not ", meaning);
-      ++compared;
+  test::unpack_sample(folder.path(), "peer-streams/streams.tar.gz");
+  std::size_t streams = 0, compared = 0;
+  for (std::filesystem::path path : std::filesystem::directory_iterator(folder.path())) {
+    if (path.extension() == ".txt") continue;
+    CAPTURE(path.stem().string());
+    base::Random random(2);
+    std::vector<raft::Message> messages;
+    if (path.extension() == ".msgapp") {
+      AppendStreamDecoder decoder(7, 8);
+      messages = decode_in_pieces(decoder, test::slurp(path), random);
+    } else {
+      MessageStreamDecoder decoder;
+      messages = decode_in_pieces(decoder, test::slurp(path), random);
     }
+    std::istringstream expected(test::slurp(path.replace_extension(".txt")));
+    std::string line;
+    for (const raft::Message& message : messages) {
+      REQUIRE(std::getline(expected, line));
+      CHECK(recorded_form(message) == line);
+    }
+    CHECK_FALSE(std::getline(expected, line));
+    ++streams;
+    compared += messages.size();
   }
   CHECK(streams >= 20);
   CHECK(compared > 1000);

@@ -1,19 +1,17 @@
-// Reads logs and snapshot files that a real etcd 3.7.1 wrote, intact and damaged. The results are compared with those
-// of an independent reader and of etcd itself.
+// Reads logs and snapshot files that a real etcd wrote, intact and damaged. The results are compared with those
+// of etcd's decoder and server.
 
 #include <doctest/doctest.h>
 
 #include <cstdio>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
 
 #include <etcdpp/base/crc32c.h>
-#include <etcdpp/base/random.h>
 #include <etcdpp/proto/raft_codec.h>
 #include <etcdpp/wal/snapshot_file.h>
 #include <etcdpp/wal/wal.h>
+#include <support/recorded_sample.h>
 
 #include "log_reader.h"
 #include "replay.h"
@@ -23,34 +21,18 @@ using wal::Errc;
 
 namespace {
 
-const std::string kSamples = "../shared/testdata/etcd";
-
-// A sample unpacked into a directory of its own, or nothing with the reason said.
+// A sample unpacked into a directory of its own.
 class Sample {
  public:
-  explicit Sample(const std::string& archive) {
-    const std::string path = kSamples + "/" + archive;
-    if (!std::filesystem::exists(path)) {
-      MESSAGE("SKIPPED: ", path, " is not there; nothing of a real etcd's is read");
-      return;
-    }
-    directory_ = std::filesystem::temp_directory_path() / ("etcdpp-wal-test-" + base::hex(base::random_seed()));
-    std::filesystem::create_directories(directory_);
-    const std::string command = "tar xzf '" + path + "' -C '" + directory_ + "'";
-    REQUIRE(std::system(command.c_str()) == 0);
-  }
-  Sample(const Sample&) = delete;
-  Sample& operator=(const Sample&) = delete;
-  ~Sample() {
-    if (!directory_.empty()) std::filesystem::remove_all(directory_);
-  }
-  explicit operator bool() const { return !directory_.empty(); }
-  std::string wal() const { return directory_ + "/member/wal"; }
-  std::string snap() const { return directory_ + "/member/snap"; }
+  explicit Sample(const std::string& archive) { test::unpack_sample(folder_.path(), archive); }
+  std::string wal() const { return folder_ / "member/wal"; }
+  std::string snap() const { return folder_ / "member/snap"; }
 
  private:
-  std::string directory_;
+  test::Folder folder_;
 };
+
+std::uint64_t history_number(const std::string& name) { return test::sample_number("history", name); }
 
 std::string text(const char* format, auto... values) {
   char buffer[128];
@@ -58,14 +40,7 @@ std::string text(const char* format, auto... values) {
   return buffer;
 }
 
-std::string slurp(const std::string& path) {
-  std::ifstream in(path, std::ios::binary);
-  std::stringstream out;
-  out << in.rdbuf();
-  return out.str();
-}
-
-// One line per record, as the independent reader prints it.
+// One line per record, as etcd's decoder prints it.
 std::string describe(const wal::LogReader::Item& item) {
   std::string fields;
   const auto u = [](std::uint64_t n) { return static_cast<unsigned long long>(n); };
@@ -88,16 +63,15 @@ std::string describe(const wal::LogReader::Item& item) {
   const std::size_t bare = wal::frame_size(static_cast<wal::RecordType>(item.record.type), item.record.crc, item.record.data.size());
   std::size_t record = 2 + proto::varint_size(static_cast<std::uint64_t>(item.record.type)) + proto::varint_size(item.record.crc);
   if (item.record.type != 4) record += 1 + proto::varint_size(item.record.data.size()) + item.record.data.size();
-  return item.segment->name.substr(0, 16) + text(" @%-8llu %-8s crc=%08x pad=%zu ", u(item.offset), wal::record_type_name(item.record.type).c_str(), item.record.crc, bare - 8 - record) + fields;
+  return text("@%-8llu %-8s crc=%08x pad=%zu ", u(item.offset), wal::record_type_name(item.record.type).c_str(), item.record.crc, bare - 8 - record) + fields;
 }
 
 }  // namespace
 
-TEST_CASE("samples: every record of etcd's logs is what the independent reader says") {
-  for (const std::string folder : {"a-datadir", "a2-auth-downgrade"}) {
+TEST_CASE("samples: every record of etcd's logs is what etcd's decoder says") {
+  for (const std::string folder : {"history", "auth-downgrade"}) {
     const Sample sample(folder + "/datadir.tar.gz");
-    if (!sample) return;
-    std::ifstream expected(kSamples + "/" + folder + "/wal-records.txt");
+    std::ifstream expected(test::sample_path(folder + "/wal-records.txt"));
     base::Env& env = base::posix_env();
     const auto names = wal::list_segments(env, sample.wal()).value();
     const auto segments = wal::open_segments(env, sample.wal(), names, base::OpenMode::kReadOnly).value();
@@ -114,8 +88,7 @@ TEST_CASE("samples: every record of etcd's logs is what the independent reader s
 }
 
 TEST_CASE("samples: etcd's log, framed again from its payloads, is the same bytes") {
-  const Sample sample("a-datadir/datadir.tar.gz");
-  if (!sample) return;
+  const Sample sample("history/datadir.tar.gz");
   base::Env& env = base::posix_env();
   const auto names = wal::list_segments(env, sample.wal()).value();
   const auto segments = wal::open_segments(env, sample.wal(), names, base::OpenMode::kReadOnly).value();
@@ -136,15 +109,14 @@ TEST_CASE("samples: etcd's log, framed again from its payloads, is the same byte
     base::put_le64(frame.data(), wal::encode_length_word(static_cast<std::uint64_t>(at - frame.data()) - wal::kLengthWordSize));
     again += frame;
   }
-  const std::string bytes = slurp(sample.wal() + "/" + names[0]);
+  const std::string bytes = test::slurp(sample.wal() + "/" + names[0]);
   CHECK(again == bytes.substr(0, again.size()));
   CHECK(bytes.find_first_not_of('\0', again.size()) == std::string::npos);
 }
 
 TEST_CASE("samples: what etcd saved, saved by us, differs by the entry types that etcd leaves out") {
-  // The same log with the types written out, made by the independent rewriter.
-  const Sample sample("a-datadir/datadir-wal-explicit-type.tar.gz");
-  if (!sample) return;
+  // The same log with the types written out, made by etcd's encoder.
+  const Sample sample("history/wal-explicit-type.tar.gz");
   base::Env& env = base::posix_env();
   const auto names = wal::list_segments(env, sample.wal()).value();
   const auto segments = wal::open_segments(env, sample.wal(), names, base::OpenMode::kReadOnly).value();
@@ -167,104 +139,100 @@ TEST_CASE("samples: what etcd saved, saved by us, differs by the entry types tha
     }
   }
   REQUIRE(log->close());
-  CHECK(slurp(ours + "/" + names[0]) == slurp(sample.wal() + "/" + names[0]));
+  CHECK(test::slurp(ours + "/" + names[0]) == test::slurp(sample.wal() + "/" + names[0]));
 }
 
 TEST_CASE("samples: etcd's data directory opens from its newest marker") {
-  const Sample sample("a-datadir/datadir.tar.gz");
-  if (!sample) return;
+  const Sample sample("history/datadir.tar.gz");
   base::Env& env = base::posix_env();
   const auto markers = wal::valid_snapshots(env, sample.wal());
   REQUIRE(markers);
   REQUIRE(markers->size() == 3);
   CHECK(markers->back().index == 202);
-  auto opened = wal::Wal::open(env, sample.wal(), markers->back(), {.consistent_index = 249});
+  auto opened = wal::Wal::open(env, sample.wal(), markers->back(), {.consistent_index = history_number("last_index")});
   REQUIRE_MESSAGE(opened, opened.error().message());
-  CHECK(opened->read.metadata == wal::Metadata{0xe860b7bb8b36dbde, 0x3f42573304abdde});
+  CHECK(opened->read.metadata == wal::Metadata{history_number("member_id"), history_number("cluster_id")});
   CHECK(opened->read.entries.front().index == 203);
-  CHECK(opened->read.entries.back().index == 249);
-  CHECK(opened->read.hard_state.commit == 249);
+  CHECK(opened->read.entries.back().index == history_number("last_index"));
+  CHECK(opened->read.hard_state.commit == history_number("last_index"));
 }
 
 TEST_CASE("samples: damaged logs start, are repaired or are refused as by etcd") {
   struct Case {
     const char* name;
     Errc refused;  // 0: starts
-    bool repaired;
-    raft::Index last;
-    std::uint64_t offset;  // where the log ends, or the damage is
   };
-  // If etcd starts, its log then ends two entries later (results.json: raftIndexAfterStart).
   const Case cases[] = {
-      {"intact", Errc{}, false, 18, 0},
-      {"torn-zero-sectors", Errc{}, true, 17, 1568},
-      {"torn-hole-sector-mid-record", Errc{}, true, 17, 1568},
-      {"torn-truncated", Errc{}, true, 17, 1568},
-      {"torn-short-length", Errc{}, true, 17, 1568},
-      {"torn-length-only", Errc{}, true, 17, 1568},
-      {"torn-length-too-big", Errc{}, true, 17, 1568},
-      {"garbage-after-tail", Errc{}, true, 18, 4656},
-      {"garbage-beyond-zero-gap", Errc{}, false, 18, 0},
-      {"zero-length-mid", Errc{}, false, 6, 0},
-      {"crc-last-entry", Errc::kCrcMismatch, false, 0, 1568},
-      {"crc-mid", Errc::kCrcMismatch, false, 0, 664},
-      {"badproto-last", Errc::kBadRecord, false, 0, 4624},
+      {"intact", Errc{}},
+      {"torn-zero-sectors", Errc{}},
+      {"torn-hole-sector-mid-record", Errc{}},
+      {"torn-truncated", Errc{}},
+      {"torn-short-length", Errc{}},
+      {"torn-length-only", Errc{}},
+      {"torn-length-too-big", Errc{}},
+      {"garbage-after-tail", Errc{}},
+      {"garbage-beyond-zero-gap", Errc{}},
+      {"zero-length-mid", Errc{}},
+      {"crc-last-entry", Errc::kCrcMismatch},
+      {"crc-mid", Errc::kCrcMismatch},
+      {"badproto-last", Errc::kBadRecord},
   };
   base::Env& env = base::posix_env();
   for (const Case& each : cases) {
     CAPTURE(std::string(each.name));
-    const Sample sample(std::string("c-wal-damage/") + each.name + ".wal.tar.gz");
-    if (!sample) return;
+    const Sample sample(std::string("wal-damage/") + each.name + ".tar.gz");
     const auto markers = wal::valid_snapshots(env, sample.wal());
     auto opened = wal::Wal::open(env, sample.wal(), {});
+    const auto in_etcd = [&](const std::string& what) { return test::sample_number("wal-damage", each.name + ("." + what)); };
+    CHECK(opened.has_value() == (in_etcd("starts") == 1));
     if (each.refused != Errc{}) {
       REQUIRE(!opened);
       CHECK(opened.error().code == each.refused);
-      CHECK(opened.error().message().find("position: " + std::to_string(each.offset)) != std::string::npos);
+      CHECK(opened.error().message().find("position: " + std::to_string(in_etcd("valid_bytes"))) != std::string::npos);
       CHECK(!markers);  // etcd's boot fails here already
       continue;
     }
     REQUIRE_MESSAGE(opened, opened.error().message());
     CHECK(markers.value().back().index == 0);
-    CHECK(opened->read.repaired == each.repaired);
-    CHECK(opened->read.entries.back().index == each.last);
+    const bool repaired = in_etcd("repairs") == 1;
+    CHECK(opened->read.repaired == repaired);
+    CHECK(opened->read.entries.back().index == in_etcd("last_index"));
     const std::string path = sample.wal() + "/" + wal::segment_name({0, 0});
-    CHECK(std::filesystem::exists(path + ".broken") == each.repaired);
-    if (each.repaired) CHECK(std::filesystem::file_size(path) == each.offset);
+    CHECK(std::filesystem::exists(path + ".broken") == repaired);
+    if (repaired) CHECK(std::filesystem::file_size(path) == in_etcd("valid_bytes"));
   }
 }
 
 TEST_CASE("samples: what etcd starts with and has lost is refused when the database knows better") {
   base::Env& env = base::posix_env();
-  const Sample sample("c-wal-damage/zero-length-mid.wal.tar.gz");
-  if (!sample) return;
+  const Sample sample("wal-damage/zero-length-mid.tar.gz");
   const auto opened = wal::Wal::open(env, sample.wal(), {}, {.consistent_index = 18});
   REQUIRE(!opened);
   CHECK(opened.error().code == Errc::kLogEndsEarly);
-  CHECK(opened.error().message().find("position: 664") != std::string::npos);
+  const std::uint64_t position = test::sample_number("wal-damage", "zero-length-mid.valid_bytes");
+  CHECK(opened.error().message().find("position: " + std::to_string(position)) != std::string::npos);
 }
 
 TEST_CASE("samples: etcd's snapshot files read, and made from the membership are the same bytes") {
-  const Sample sample("a-datadir/datadir.tar.gz");
-  if (!sample) return;
+  const Sample sample("history/datadir.tar.gz");
   base::Env& env = base::posix_env();
   const auto names = wal::list_snapshot_files(env, sample.snap()).value();
   REQUIRE(names == std::vector<std::string>{"0000000000000002-00000000000000ca.snap", "0000000000000002-0000000000000065.snap"});
   const std::vector<wal::MemberRecord> members = {
-      {0xe860b7bb8b36dbde, {"http://127.0.0.1:24011"}, false, "s1", {"http://127.0.0.1:24010"}}};
-  const std::vector<std::uint64_t> removed = {0xff4f410f24065981};
+      {history_number("member_id"), {"http://127.0.0.1:24011"}, false, "s1", {"http://127.0.0.1:24010"}}};
+  const std::vector<std::uint64_t> removed = {history_number("removed_member")};
   const std::string ours = sample.snap() + "-ours";
   REQUIRE(env.make_directories(ours));
   for (const std::string& name : names) {
     auto snapshot = wal::read_snapshot_file(env, sample.snap() + "/" + name);
     REQUIRE(snapshot);
     CHECK(snapshot->metadata.index == wal::parse_snapshot_file_name(name)->index);
-    CHECK(snapshot->metadata.conf_state.voters == std::vector<raft::NodeId>{0xe860b7bb8b36dbde});
-    const bool removal = snapshot->metadata.index > 118;
+    CHECK(snapshot->metadata.conf_state.voters == std::vector<raft::NodeId>{history_number("member_id")});
+    const bool removal = snapshot->metadata.index >= history_number("removal_index");
     const base::Bytes document = wal::encode_store_document(members, removal ? std::span(removed) : std::span<const std::uint64_t>(), "3.7.0");
     CHECK(snapshot->data.view() == document);
     snapshot->data = base::SharedBytes(document);
     REQUIRE(wal::write_snapshot_file(env, ours, *snapshot));
-    CHECK(slurp(ours + "/" + name) == slurp(sample.snap() + "/" + name));
+    CHECK(test::slurp(ours + "/" + name) == test::slurp(sample.snap() + "/" + name));
   }
 }

@@ -19,9 +19,9 @@ from page import steps
 
 TOOLS = os.path.dirname(os.path.abspath(sys.argv[2]))
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..")
-SAMPLES = os.path.join(ROOT, "..", "shared", "testdata", "etcd")
-DIRECTORIES = {"default.etcd": "a-datadir/datadir", "auth.etcd": "a2-auth-downgrade/datadir", "damaged.etcd": "c-wal-damage/crc-mid.wal",
-               "m1.etcd": "c-wal-damage/intact.wal", "m2.etcd": "c-wal-damage/torn-truncated.wal"}
+SAMPLES = os.path.join(ROOT, "tests", "samples", "etcd")
+DIRECTORIES = {"default.etcd": "history/datadir", "auth.etcd": "auth-downgrade/datadir", "damaged.etcd": "wal-damage/crc-mid",
+               "m1.etcd": "wal-damage/intact", "m2.etcd": "wal-damage/torn-truncated"}
 
 
 def pattern(lines):
@@ -37,9 +37,6 @@ def pattern(lines):
 
 
 def main():
-    if not os.path.isdir(SAMPLES):
-        print(f"SKIPPED: {SAMPLES} is not there; the commands of docs/WALDUMP.md were not run")
-        return 77
     work = tempfile.mkdtemp(prefix="etcdpp-waldump-page-")
     failures = 0
     try:

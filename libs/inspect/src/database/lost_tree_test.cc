@@ -33,6 +33,7 @@ struct Rescued {
   std::set<std::string> keys;
   std::uint64_t without_proof = 0;
   Exit exit = Exit::kFine;
+  std::set<std::string> unproven{};
 };
 Rescued rescue(const Folder& folder, const std::string& bytes) {
   spill_bytes(folder / "damaged", bytes);
@@ -41,6 +42,9 @@ Rescued rescue(const Folder& folder, const std::string& bytes) {
   const Answer answer = run(salvage_command, options);
   REQUIRE(answer.exit.has_value());
   Rescued rescued{keys_of(options.other), answer.lines().back()["without_proof"], answer.code()};
+  for (const auto& line : answer.lines()) {
+    if (line.contains("unproven_key")) rescued.unproven.insert(data_of(line, "unproven_key") + " " + line["revision"].dump());
+  }
   std::filesystem::remove(options.other);
   return rescued;
 }
@@ -186,31 +190,42 @@ TEST_CASE("lost tree: of bbolt, a newer list of buckets leads to an empty page o
   CHECK(leaves > 5);
 }
 
-TEST_CASE("lost tree: a real etcd's database whose key tree is lost after a compaction gives back 283 of 283 keys") {
-  const std::string sample = "../shared/testdata/field/lost-root-after-compaction.db";
-  if (!std::filesystem::exists(sample)) {
-    MESSAGE("SKIPPED: ", sample, " is not there; no lost tree of a real etcd is read");
-    return;
-  }
+TEST_CASE("lost tree: a real etcd's database whose key tree is lost after a compaction gives back every key") {
+  std::set<std::string> all;
+  std::ifstream listed(test::sample_path("lost-root/keys.txt"));
+  for (std::string line; std::getline(listed, line);) all.insert(line);
+  REQUIRE(all.size() > 250);
   const Folder folder;
-  std::string bytes = slurp(sample);
+  test::unpack_sample(folder.path(), "lost-root/db.tar.gz");
+  std::string bytes = slurp(folder / "db");
   CHECK(verdict(folder, bytes) == Exit::kDamage);
   Rescued rescued = rescue(folder, bytes);
-  CHECK(rescued.keys.size() == 283);
+  CHECK(rescued.keys == all);
   CHECK(rescued.without_proof == 0);
-  const std::set<std::string> all = rescued.keys;
 
-  // The remaining part of the tree is emptied.
-  std::string emptied = bytes;
-  std::memset(emptied.data() + 3 * kPage + 10, 0, 2);
+  // Another commit empties the remaining part of the tree.
+  const std::string emptied = with_another_root(bytes, 0);
   CHECK(verdict(folder, emptied) == Exit::kDamage);
   CHECK(rescue(folder, emptied).keys == all);
 
   // No earlier list of buckets is left, so that only old leaves decide.
-  for (const std::size_t list : {8, 16, 31, 53}) std::memset(bytes.data() + list * kPage, 0, kPage);
+  const std::size_t newest_list = test::sample_number("lost-root", "bucket_list_page");
+  for (std::size_t page = 0; page < bytes.size() / kPage; ++page) {
+    const bool is_list = bytes.substr(page * kPage, kPage).contains("members_removed");
+    if (is_list && page != newest_list) std::memset(bytes.data() + page * kPage, 0, kPage);
+  }
   rescued = rescue(folder, bytes);
-  CHECK(rescued.keys == all);
+  CHECK(std::ranges::includes(rescued.keys, all));
   CHECK(rescued.without_proof > 0);
+  // No leaf spans the revisions before the oldest row. Only there may a deleted key return, and it must be reported.
+  const auto revision_of = [](const std::string& key) { return std::stoll(key.substr(key.find(' '))); };
+  const auto oldest = revision_of(std::ranges::min(all, {}, revision_of));
+  for (const std::string& key : rescued.keys) {
+    if (all.contains(key)) continue;
+    CAPTURE(key);
+    CHECK(revision_of(key) < oldest);
+    CHECK(rescued.unproven.contains(key));
+  }
 }
 
 TEST_CASE("lost commit: of ours, only the meta page is kept, and the commit before it comes back whole") {

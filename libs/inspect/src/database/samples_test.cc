@@ -1,4 +1,4 @@
-// Reads a data directory and a snapshot that a real etcd 3.7.1 wrote, and compares the results with what etcd said
+// Reads a data directory and a snapshot that a real etcd wrote, and compares the results with what etcd said
 // about them. The same rows are read as a bbolt file and, after copying, in etcdpp's format.
 
 #include <set>
@@ -9,9 +9,11 @@ namespace etcdpp::inspect::database {
 
 namespace {
 
+std::uint64_t history_number(const std::string& name) { return test::sample_number("history", name); }
+
 // Reads the recorded rows. The format is "### bucket NAME", followed by keys and values in hexadecimal.
 void load_recorded(Member& member) {
-  std::ifstream rows(kSamples + "/a-datadir/buckets-hex.txt");
+  std::ifstream rows(test::sample_path("history/buckets-hex.txt"));
   Bucket bucket{};
   for (std::string line; std::getline(rows, line);) {
     if (line.starts_with("### bucket ")) {
@@ -27,10 +29,10 @@ void load_recorded(Member& member) {
 // The same database in both formats.
 class Recorded {
  public:
-  Recorded() : there_(unpack_sample(etcd_, "a-datadir/datadir.tar.gz")) {
-    if (there_) load_recorded(ours_);
+  Recorded() {
+    test::unpack_sample(etcd_.path(), "history/datadir.tar.gz");
+    load_recorded(ours_);
   }
-  explicit operator bool() const { return there_; }
   std::vector<std::string> paths() const { return {etcd_.path(), ours_.folder.path()}; }
   const std::string& etcd() const { return etcd_.path(); }
   std::string bolt_file() const { return etcd_ / "member/snap/db"; }
@@ -38,14 +40,12 @@ class Recorded {
  private:
   Folder etcd_;
   Member ours_;
-  bool there_;
 };
 
 }  // namespace
 
 TEST_CASE("mvccdump: every row of a recorded etcd, and no file is changed") {
   const Recorded recorded;
-  if (!recorded) return;
   const std::string before = slurp(recorded.bolt_file());
   for (const std::string& path : recorded.paths()) {
     CAPTURE(path);
@@ -56,7 +56,7 @@ TEST_CASE("mvccdump: every row of a recorded etcd, and no file is changed") {
       if (line["bucket"] != bucket) rows += "### bucket " + (bucket = line["bucket"].get<std::string>()) + "\n";
       rows += line["key"].get<std::string>() + " " + line["value"].get<std::string>() + "\n";
     }
-    CHECK(rows == slurp(kSamples + "/a-datadir/buckets-hex.txt"));
+    CHECK(rows == slurp(test::sample_path("history/buckets-hex.txt")));
     const Answer text = run(buckets_command, at(path), Format::kTable);
     CHECK(text.wrong_rows == 0);  // all rows were decoded
     CHECK(text.text.find("$2a$") == std::string::npos);  // no password hash is shown
@@ -69,8 +69,9 @@ TEST_CASE("mvccdump: every row of a recorded etcd, and no file is changed") {
 
 TEST_CASE("mvccdump: keys and values at every revision are those that etcd answered") {
   const Recorded recorded;
-  if (!recorded) return;
-  std::ifstream in(kSamples + "/a-datadir/get-prefix-per-revision.jsonl");
+  const Folder answers;
+  test::unpack_sample(answers.path(), "history/ranges.tar.gz");
+  std::ifstream in(answers / "ranges.jsonl");
   int answered = 0, refused = 0;
   for (std::string line; std::getline(in, line);) {
     const auto expected = nlohmann::json::parse(line);
@@ -109,8 +110,7 @@ TEST_CASE("mvccdump: keys and values at every revision are those that etcd answe
 
 TEST_CASE("mvccdump: hashes are etcd's, at every revision") {
   const Recorded recorded;
-  if (!recorded) return;
-  std::ifstream in(kSamples + "/a-datadir/hashkv-per-revision.jsonl");
+  std::ifstream in(test::sample_path("history/hashkv.jsonl"));
   int compared = 0;
   for (std::string line; std::getline(in, line);) {
     const auto expected = nlohmann::json::parse(line);
@@ -125,8 +125,8 @@ TEST_CASE("mvccdump: hashes are etcd's, at every revision") {
       const auto hash = answer.lines().at(0);
       CHECK(line.find("\"hash\":" + std::to_string(hash["hash"].get<std::uint64_t>())) != std::string::npos);
       CHECK(hash["compact_revision"] == 155);
-      CHECK(hash["database_hash"] == 1923410633);
-      CHECK(hash["snapshot_hash"] == 1519721279);
+      CHECK(hash["database_hash"] == history_number("database_hash"));
+      CHECK(hash["snapshot_hash"] == history_number("snapshot_hash"));
       ++compared;
     }
   }
@@ -140,11 +140,10 @@ TEST_CASE("mvccdump: hashes are etcd's, at every revision") {
 
 TEST_CASE("mvccdump: leases, users, roles, members and marks of a recorded etcd") {
   const Recorded recorded;
-  if (!recorded) return;
   for (const std::string& path : recorded.paths()) {
     CAPTURE(path);
     const auto leases = run(leases_command, at(path)).lines();
-    const auto expected_leases = sample_json("lease-list.json")["leases"];
+    const auto expected_leases = nlohmann::json::parse(slurp(test::sample_path("history/lease-list.json")))["leases"];
     REQUIRE(leases.size() == expected_leases.size());
     std::set<std::int64_t> ids;
     for (const auto& lease : expected_leases) ids.insert(lease["id"].get<std::int64_t>());
@@ -155,7 +154,7 @@ TEST_CASE("mvccdump: leases, users, roles, members and marks of a recorded etcd"
 
     const Answer auth = run(auth_command, at(path));
     const auto lines = auth.lines();
-    CHECK(lines[0] == nlohmann::json({{"enabled", false}, {"revision", 17}}));
+    CHECK(lines[0] == nlohmann::json({{"enabled", false}, {"revision", history_number("auth_revision")}}));
     CHECK(lines[1] == nlohmann::json({{"user", "alice"}, {"roles", {"r1"}}, {"has_password", true}, {"no_password", false}}));
     CHECK(lines[2]["no_password"] == true);
     CHECK(lines[4]["permissions"].size() == 3);
@@ -163,27 +162,26 @@ TEST_CASE("mvccdump: leases, users, roles, members and marks of a recorded etcd"
     CHECK(auth.text.find("$2a$") == std::string::npos);
 
     const auto members = run(members_command, at(path)).lines();
-    CHECK(members.at(0)["id"] == "e860b7bb8b36dbde");
+    CHECK(members.at(0)["id"] == base::hex(history_number("member_id")));
     CHECK(members.at(0)["client_urls"] == nlohmann::json::array({"http://127.0.0.1:24010"}));
     CHECK(members.at(1)["state"] == "removed");
 
     const auto meta = run(meta_command, at(path)).lines().at(0);
-    CHECK(meta["consistent_index"] == 249);
+    CHECK(meta["consistent_index"] == history_number("last_index"));
     CHECK(meta["term"] == 2);
     CHECK(meta["scheduled_compact_revision"] == 155);
     CHECK(meta["finished_compact_revision"] == 155);
     CHECK(meta["storage_version"] == "3.7.0");
-    CHECK(meta["conf_state"]["voters"][0] == 16744585430685899742u);
+    CHECK(meta["conf_state"]["voters"][0] == history_number("member_id"));
     CHECK(meta["revision"] == 203);
-    CHECK(meta["rows"]["key"] == 99);
+    CHECK(meta["rows"]["key"] == history_number("key_rows"));
   }
 }
 
 TEST_CASE("mvccdump: our form, etcd's form and its snapshot are the same by diff, and what differs is told") {
   const Recorded recorded;
-  if (!recorded) return;
   Options options = at(recorded.paths()[0]);
-  for (const std::string& other : {recorded.paths()[1], kSamples + "/b-snapshot/snap.db"}) {
+  for (const std::string& other : {recorded.paths()[1], test::sample_path("history/snapshot.db")}) {
     options.other = other;
     const Answer answer = run(diff_command, options);
     CHECK(answer.code() == Exit::kFine);
@@ -192,7 +190,7 @@ TEST_CASE("mvccdump: our form, etcd's form and its snapshot are the same by diff
   options.revision = 190;
   CHECK(run(diff_command, options).code() == Exit::kFine);
   const Folder folder;
-  if (!unpack_sample(folder, "a2-auth-downgrade/datadir.tar.gz")) return;
+  test::unpack_sample(folder.path(), "auth-downgrade/datadir.tar.gz");
   options.revision = 0;
   options.other = folder.path();
   const Answer answer = run(diff_command, options);
@@ -203,7 +201,6 @@ TEST_CASE("mvccdump: our form, etcd's form and its snapshot are the same by diff
 
 TEST_CASE("mvccdump: an export has every row, and is what verify calls whole") {
   const Recorded recorded;
-  if (!recorded) return;
   const Folder folder;
   int n = 0;
   for (const std::string& path : recorded.paths()) {

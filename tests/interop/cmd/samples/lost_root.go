@@ -44,7 +44,6 @@ func recordLostRoot(out sample) {
 	binary.LittleEndian.PutUint64(pages[list][at+len("key"):], leaf)
 
 	out.number("bucket_list_page", list)
-	out.number("remaining_leaf_page", leaf)
 	damaged := sample(tempDir())
 	damaged.write("db", content)
 	out.pack("db.tar.gz", string(damaged))
