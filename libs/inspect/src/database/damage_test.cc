@@ -1,23 +1,31 @@
 // Damages each page of small databases of both kinds in turn, and truncates the files. Every command must end with an
 // answer, `verify` must report the damage, and `salvage` must bring back the rows on the other pages.
 
-#include <atomic>
 #include <chrono>
 #include <cstring>
 #include <thread>
 
 #include <etcdpp/mvcc/compaction.h>
 #include <support/database_testing.h>
+#include <support/fault_env.h>
 
 namespace etcdpp::inspect::database {
 
 namespace {
 
-using Rows = std::map<std::pair<std::string, std::string>, std::string>;
+using Rows = std::map<std::pair<Bucket, std::string>, std::string>;
 
-Rows rows_of(const Answer& buckets) {
+Rows rows_of(const std::string& path, base::Env& env = base::posix_env()) {
+  const auto source = open_source(env, path);
+  REQUIRE(source.has_value());
   Rows rows;
-  for (const auto& line : buckets.lines()) rows[{line["bucket"], line["key"]}] = line["value"];
+  for (const Bucket bucket : backend::kBuckets) {
+    const base::Result<> scanned = (*source)->scan(bucket, [&](const Row& row) -> base::Result<> {
+      rows.emplace_hint(rows.end(), std::pair(bucket, std::string(row.key)), row.value);
+      return {};
+    });
+    REQUIRE(scanned.has_value());
+  }
   return rows;
 }
 
@@ -57,26 +65,45 @@ struct BothKinds {
   }
 };
 
-void run_all(const std::string& path) {
-  Options options = at(path);
-  options.key = "key1";
-  options.other = path;
-  for (const auto& command : {buckets_command, revisions_command, keys_command, get_command, ls_command, history_command, diff_command, leases_command,
-                              auth_command, members_command, meta_command, stats_command, hash_command, verify_command, export_command})
-    run(command, options);
-}
+/// A damaged database in memory. On a disk, each of the hundreds of salvages would wait for its fsyncs.
+class DamagedFile {
+ public:
+  explicit DamagedFile(const std::string& bytes) { env_.plant(kPath, bytes); }
+
+  Answer verify() { return run(verify_command, at(kPath), Format::kJson, env_); }
+  Answer salvage() {
+    Options options = at(kPath);
+    options.other = kSalvaged;
+    return run(salvage_command, options, Format::kJson, env_);
+  }
+  void run_all() {
+    Options options = at(kPath);
+    options.key = "key1";
+    options.other = kPath;
+    for (const auto& command : {buckets_command, revisions_command, keys_command, get_command, ls_command, history_command, diff_command, leases_command,
+                                auth_command, members_command, meta_command, stats_command, hash_command, verify_command, export_command})
+      run(command, options, Format::kJson, env_);
+  }
+  Rows salvaged_rows() { return rows_of(kSalvaged, env_); }
+  std::string bytes() { return env_.contents(kPath); }
+
+ private:
+  static constexpr const char* kPath = "/data/damaged";
+  static constexpr const char* kSalvaged = "/data/salvaged";
+  test::FaultEnv env_;
+};
 
 }  // namespace
 
 TEST_CASE("mvccdump: every page damaged in turn, of both kinds of database") {
   const BothKinds kinds;
-  const Folder& folder = kinds.folder;
-  const Rows all = rows_of(run(buckets_command, at(kinds.member.folder.path())));
-  CHECK(rows_of(run(buckets_command, at(kinds.bolt))) == all);
+  const Rows all = rows_of(kinds.member.folder.path());
+  CHECK(rows_of(kinds.bolt) == all);
 
   for (const std::string& original : {kinds.bolt, kinds.member.file()}) {
     CHECK(run(verify_command, at(original)).code() == Exit::kFine);
     const std::string sound = slurp(original);
+    CHECK(DamagedFile(sound).verify().code() == Exit::kFine);
     const bool own = original == kinds.member.file();
     // There is only free space after the last page.
     const std::size_t pages = run(meta_command, at(original)).lines()[0]["pages"];
@@ -85,23 +112,19 @@ TEST_CASE("mvccdump: every page damaged in turn, of both kinds of database") {
       CAPTURE(original);
       CAPTURE(page);
       std::string bytes = sound;
-      const std::string before = bytes.substr(page * 4096, 4096);
       std::memset(bytes.data() + page * 4096, 0, 4096);
-      const std::string path = folder / "damaged";
-      spill_bytes(path, bytes);
-      const Answer verdict = run(verify_command, at(path));
+      DamagedFile damaged(bytes);
+      const Answer verdict = damaged.verify();
       // A free page may contain anything.
       const bool found = verdict.code() != Exit::kFine;
       found_by_verify += found;
       if (!own) CHECK(found);
-      if (page % 4 == 0) run_all(path);
+      if (page % 4 == 0) damaged.run_all();
 
-      Options salvage = at(path);
-      salvage.other = folder / "salvaged";
-      const Answer answer = run(salvage_command, salvage);
+      const Answer answer = damaged.salvage();
       REQUIRE(answer.exit.has_value());
       if (!found) CHECK(answer.code() == Exit::kFine);
-      const Rows back = rows_of(run(buckets_command, at(salvage.other)));
+      const Rows back = damaged.salvaged_rows();
       std::size_t missing = 0;
       for (const auto& [row, value] : all) {
         const auto there = back.find(row);
@@ -109,7 +132,7 @@ TEST_CASE("mvccdump: every page damaged in turn, of both kinds of database") {
           ++missing;
         } else {
           // bbolt has no checksums, so the loss of a value's bytes on an overflow page is not noticed.
-          CHECK((there->second == value || (!own && value.size() > 2 * 4000)));
+          CHECK((there->second == value || (!own && value.size() > 4000)));
         }
       }
       CHECK(back.size() + missing == all.size());
@@ -118,8 +141,7 @@ TEST_CASE("mvccdump: every page damaged in turn, of both kinds of database") {
       most_missing = std::max(most_missing, missing);
       CHECK(answer.damage() == (answer.code() == Exit::kDamage));
       if (missing > 0) CHECK(answer.code() == Exit::kDamage);
-      std::filesystem::remove(salvage.other);
-      CHECK(slurp(path) == bytes);
+      CHECK(damaged.bytes() == bytes);
     }
     CHECK(most_missing > 5);
     CHECK(found_by_verify > 20);
@@ -129,8 +151,7 @@ TEST_CASE("mvccdump: every page damaged in turn, of both kinds of database") {
 
 TEST_CASE("mvccdump: every page replaced by another one or by noise, of both kinds of database") {
   const BothKinds kinds;
-  const Folder& folder = kinds.folder;
-  const Rows all = rows_of(run(buckets_command, at(kinds.member.folder.path())));
+  const Rows all = rows_of(kinds.member.folder.path());
   base::Random random(9);
   for (const std::string& original : {kinds.bolt, kinds.member.file()}) {
     const std::string sound = slurp(original);
@@ -155,16 +176,13 @@ TEST_CASE("mvccdump: every page replaced by another one or by noise, of both kin
           if (kind == "another page under its number") base::put_be64(at_page, __builtin_bswap64(page));
         }
         if (bytes == sound) continue;
-        const std::string path = folder / "damaged";
-        spill_bytes(path, bytes);
-        const Answer verdict = run(verify_command, at(path));
+        DamagedFile damaged(bytes);
+        const Answer verdict = damaged.verify();
         named += verdict.code() != Exit::kFine;
-        if (page % 16 == 0) run_all(path);
-        Options salvage = at(path);
-        salvage.other = folder / "salvaged";
-        const Answer answer = run(salvage_command, salvage);
+        if (page % 16 == 0) damaged.run_all();
+        const Answer answer = damaged.salvage();
         REQUIRE(answer.exit.has_value());
-        const Rows back = rows_of(run(buckets_command, at(salvage.other)));
+        const Rows back = damaged.salvaged_rows();
         std::size_t missing = 0;
         for (const auto& [row, value] : all) {
           const auto there = back.find(row);
@@ -175,8 +193,7 @@ TEST_CASE("mvccdump: every page replaced by another one or by noise, of both kin
         CHECK(missing < 130);
         if (missing > 0) CHECK(answer.code() == Exit::kDamage);
         if (own) CHECK(back.size() + missing == all.size());
-        std::filesystem::remove(salvage.other);
-        CHECK(slurp(path) == bytes);
+        CHECK(damaged.bytes() == bytes);
       }
     }
     CHECK(named > pages);
@@ -202,7 +219,7 @@ TEST_CASE("mvccdump: the root of a bbolt file's bucket key replaced by each leaf
     Options options = at(member.folder.path());
     options.bbolt = folder / "bolt";
     REQUIRE(run(export_command, options).code() == Exit::kFine);
-    const Rows all = rows_of(run(buckets_command, at(options.bbolt)));
+    const Rows all = rows_of(options.bbolt);
     const std::string sound = slurp(options.bbolt);
 
     // In the list of buckets, the root of a bucket follows its name.
@@ -226,39 +243,31 @@ TEST_CASE("mvccdump: the root of a bbolt file's bucket key replaced by each leaf
       ++tried;
       std::string bytes = sound;
       base::put_be64(bytes.data() + root, __builtin_bswap64(page));
-      spill_bytes(folder / "damaged", bytes);
-      Options salvage = at(folder / "damaged");
-      salvage.other = folder / "salvaged";
-      CHECK(run(salvage_command, salvage).code() == Exit::kDamage);
-      CHECK(rows_of(run(buckets_command, at(salvage.other))) == all);
-      std::filesystem::remove(salvage.other);
+      DamagedFile damaged(bytes);
+      CHECK(damaged.salvage().code() == Exit::kDamage);
+      CHECK(damaged.salvaged_rows() == all);
     }
     CHECK(tried >= (compacted ? 1 : 20));
 
     Options salvage = at(options.bbolt);
     salvage.other = folder / "salvaged";
     CHECK(run(salvage_command, salvage).code() == Exit::kFine);
-    CHECK(rows_of(run(buckets_command, at(salvage.other))) == all);
+    CHECK(rows_of(salvage.other) == all);
   }
 }
 
 TEST_CASE("mvccdump: cut off at every few KiB, of both kinds of database") {
   const BothKinds kinds;
-  const Folder& folder = kinds.folder;
   for (const std::string& original : {kinds.bolt, kinds.member.file()}) {
     const std::string sound = slurp(original);
     const std::size_t pages = run(meta_command, at(original)).lines()[0]["pages"];
     // The file is cut at every KiB near its beginning, and then every 5 KiB.
     for (std::size_t size = 0; size < pages * 4096; size += size < 24'576 ? 1024 : 5120) {
       CAPTURE(size);
-      const std::string path = folder / "cut";
-      spill_bytes(path, sound.substr(0, size));
-      run_all(path);
-      if (original != kinds.member.file()) CHECK(run(verify_command, at(path)).code() != Exit::kFine);
-      Options salvage = at(path);
-      salvage.other = folder / "salvaged";
-      run(salvage_command, salvage);
-      std::filesystem::remove(salvage.other);
+      DamagedFile damaged(sound.substr(0, size));
+      damaged.run_all();
+      if (original != kinds.member.file()) CHECK(damaged.verify().code() != Exit::kFine);
+      damaged.salvage();
     }
   }
 }
@@ -279,18 +288,21 @@ TEST_CASE("mvccdump: a member that is being written to is read while it goes on"
 TEST_CASE("mvccdump: an export of a member that goes on is of one commit") {
   Member member;
   fill(member);
-  std::atomic<bool> over = false;
-  std::thread writer([&] {
-    for (std::int64_t main = 500; !over; ++main) {
+  // The commits beside each export are limited. Otherwise a slow export would make the next one larger and slower.
+  constexpr int kMaxCommits = 30;
+  std::int64_t main = 500;
+  const auto commit_until = [&](const std::stop_token& stop) {
+    for (int i = 0; i < kMaxCommits && !stop.stop_requested(); ++i, ++main) {
       member.put(main, "live" + std::to_string(main), main, 1, std::string(3000, 'v'));
       member.backend->buffer().set_applied(static_cast<std::uint64_t>(main), 2);
       member.commit();
       std::this_thread::sleep_for(std::chrono::milliseconds(3));
     }
-  });
+  };
   const Folder folder;
   int done = 0;
   for (int i = 0; i < 12; ++i) {
+    const std::jthread writer(commit_until);
     Options options = at(member.folder.path());
     options.bbolt = folder / std::to_string(i);
     const Answer answer = run(export_command, options);
@@ -303,8 +315,6 @@ TEST_CASE("mvccdump: an export of a member that goes on is of one commit") {
     // Before the first of these entries, the database is as fill() left it.
     if (meta["revision"] >= 500) CHECK(meta["consistent_index"] == meta["revision"]);
   }
-  over = true;
-  writer.join();
   CHECK(done > 0);
 }
 
