@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include <etcdpp/proto/canonical_encoding.h>
 #include <etcdpp/proto/foreign_message.h>
 #include <etcdpp/proto/raft_codec.h>
 #include <etcdpp/raft/conf_change_codec.h>
@@ -44,10 +45,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   // An entry's request: whatever it is read as can be written, and is read again as the same.
   etcdserverpb::InternalRaftRequest request;
   const auto& shape = proto::MessageShape::of<etcdserverpb::InternalRaftRequest>();
+  base::Bytes storage;
+  const auto canonical = proto::canonical_encoding(*etcdserverpb::InternalRaftRequest::descriptor(), bytes, storage);
   if (proto::ForeignMessage(shape, bytes).parse_into(request)) {
     const std::string encoded = request.SerializeAsString();
     etcdserverpb::InternalRaftRequest again;
     require(proto::ForeignMessage(shape, encoded).parse_into(again) && again.SerializeAsString() == encoded);
+    request.DiscardUnknownFields();
+    require(canonical.has_value() && *canonical == request.SerializeAsString());
   }
   return 0;
 }

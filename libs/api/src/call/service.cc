@@ -1,12 +1,33 @@
 #include <etcdpp/api/call/service.h>
 
 #include <utility>
+#include <vector>
 
 #include <etcdpp/mvcc/key_value.h>
+#include <etcdpp/proto/canonical_encoding.h>
 #include <etcdpp/raft/errc.h>
 #include <etcdpp/state/errc.h>
 
 namespace etcdpp::server {
+
+namespace {
+
+const google::protobuf::Descriptor& request_type(RequestField field) {
+  // A table is quicker than the descriptor's own search.
+  static const auto types = [] {
+    const google::protobuf::Descriptor& entry = *etcdserverpb::InternalRaftRequest::descriptor();
+    std::vector<const google::protobuf::Descriptor*> by_number;
+    for (int i = 0; i < entry.field_count(); ++i) {
+      const auto number = static_cast<std::size_t>(entry.field(i)->number());
+      if (by_number.size() <= number) by_number.resize(number + 1);
+      by_number[number] = entry.field(i)->message_type();
+    }
+    return by_number;
+  }();
+  return *types[static_cast<std::size_t>(field)];
+}
+
+}  // namespace
 
 void Service::complete(etcdserverpb::ResponseHeader& header) const {
   const MemberState& state = cluster_.state();
@@ -31,11 +52,15 @@ void Service::append_header(std::int64_t revision, std::string& out) const {
 
 void Service::propose_then(net::CallRef call, const Caller& caller, RequestField field, std::string_view request, Applied then) {
   if (caller.proof() == Caller::Proof::kBadToken) return then(*call, base::Error(auth::Errc::kInvalidToken));
+  // The versions of etcd disagree about other encodings: see docs/formats/log-entries.md.
+  base::Bytes storage;
+  const auto canonical = proto::canonical_encoding(request_type(field), request, storage);
+  if (!canonical) return then(*call, canonical.error());
   net::Executor& home = call->executor();
   const base::Instant begin = basics_.clock.now();
   // Only the message knows how to answer. It stays with the call until the entry is applied.
   cluster_.proposer().propose(
-      caller.identity(), field, request,
+      caller.identity(), field, *canonical,
       [this, begin, field, call = std::move(call), then = std::move(then)](base::Result<ResponseMessage> applied) mutable {
         basics_.metrics.requests.observe(kind_of(field), applied.has_value(), basics_.clock.now() - begin);
         if (!applied && applied.error().code == raft::Errc::kInboxFull) applied = base::Error(Errc::kTooManyRequests);

@@ -8,7 +8,6 @@
 
 #include <etcdpp/lease/errc.h>
 #include <etcdpp/lease/lessor.h>
-#include <etcdpp/proto/wire.h>
 #include <etcdpp/state/apply/quota.h>
 #include <etcdpp/state/errc.h>
 
@@ -147,15 +146,8 @@ void LeaseService::grant(net::CallRef call, const Caller& caller, std::string_vi
   etcdserverpb::LeaseGrantRequest request;
   if (!parse_request(request, message, *call)) return;
   if (!has_space(call, storage_, quota_cost(request))) return;
-  if (request.id() != 0) return propose<etcdserverpb::LeaseGrantResponse>(std::move(call), caller, RequestField::kLeaseGrant, message);
-  std::uint64_t id = 0;
-  while (id == 0) id = cluster_.proposer().next_id() & 0x7fff'ffff'ffff'ffffULL;
-  // If a field occurs twice, the last one is valid. So the id is appended, and the client's bytes stay unchanged,
-  // including unknown fields.
-  std::string with_id(message);
-  with_id += proto::tag_byte(etcdserverpb::LeaseGrantRequest::kIDFieldNumber, proto::WireType::kVarint);
-  proto::append_varint(id, with_id);
-  propose<etcdserverpb::LeaseGrantResponse>(std::move(call), caller, RequestField::kLeaseGrant, with_id);
+  while (request.id() == 0) request.set_id(static_cast<std::int64_t>(cluster_.proposer().next_id() & 0x7fff'ffff'ffff'ffffULL));
+  propose<etcdserverpb::LeaseGrantResponse>(std::move(call), caller, RequestField::kLeaseGrant, request.SerializeAsString());
 }
 
 void LeaseService::revoke(net::CallRef call, const Caller& caller, std::string_view message) {
