@@ -10,12 +10,12 @@ namespace etcdpp::recovery {
 
 namespace {
 
-enum class Condition { kSound, kDisputed, kDamaged };
+enum class Condition { kSound, kDisputed, kDamaged, kDamagedAndDisputed };
 /// Whether a database has the history of the log that continues it.
 enum class Origin { kOwn, kBorrowed };
 
 Condition condition_of(const DatabaseFacts& database) {
-  if (!database.state.damage.empty()) return Condition::kDamaged;
+  if (!database.state.damage.empty()) return database.disputed ? Condition::kDamagedAndDisputed : Condition::kDamaged;
   return database.disputed ? Condition::kDisputed : Condition::kSound;
 }
 
@@ -32,7 +32,7 @@ std::optional<Choice> begin_with_database(const std::vector<MemberFiles>& member
       if (condition_of(database) != condition || (place != end.place && !chain.continues(place))) continue;
       if (best && (place < best_place || (place == best_place && member != end.member))) continue;
       best_place = place;
-      best = Choice{.member = end.member, .end = end.place, .database = DatabaseChoice{member, i}, .salvage = condition == Condition::kDamaged,
+      best = Choice{.member = end.member, .end = end.place, .database = DatabaseChoice{member, i}, .salvage = !database.state.damage.empty(),
                     .parts = place == end.place ? std::vector<LogPart>() : chain.after(place.index), .newest = {}, .borrowed = borrowed};
     }
   }
@@ -57,8 +57,9 @@ base::Result<Choice> choose(const std::vector<MemberFiles>& members) {
     if (!choice) choice = begin_with_log(members, end, chain);
     if (!choice) choice = begin_with_database(members, end, chain, Condition::kDisputed);
     if (!choice) choice = begin_with_database(members, end, chain, Condition::kSound, Origin::kBorrowed);
-    if (!choice) choice = begin_with_database(members, end, chain, Condition::kDamaged);
-    if (!choice) choice = begin_with_database(members, end, chain, Condition::kDamaged, Origin::kBorrowed);
+    for (const Origin origin : {Origin::kOwn, Origin::kBorrowed})
+      for (const Condition condition : {Condition::kDamaged, Condition::kDamagedAndDisputed})
+        if (!choice) choice = begin_with_database(members, end, chain, condition, origin);
     if (!choice) continue;
     choice->newest = ends.front().place;
     return *std::move(choice);

@@ -32,7 +32,7 @@ base::Result<Standing> standing_of(const RecoverReport& report, const FoundHisto
     return Standing::kChosen;
 
   const std::vector<recovery::MemberFiles> part = survey_of_history(report.members, other.members);
-  const auto choice = recovery::choose(part);
+  auto choice = recovery::choose(part);
   if (!choice || choice->salvage) {
     // The entries of term 1 only name the first members.
     const auto& log = part.front().log;

@@ -143,7 +143,8 @@ std::vector<std::string> RecoverReport::reasons() const {
     const MemberFiles& owner = members[choice.database->member];
     const DatabaseFacts& database = owner.databases[choice.database->database];
     found.push_back("The database comes from " + owner.directory + ", which had applied index " + std::to_string(database.state.consistent_index) + "." +
-                    (choice.salvage ? " It is damaged, so only the rows that can be read are used." : ""));
+                    (choice.salvage ? " It is damaged, so its unreadable rows are looked for in the other directories." : ""));
+    found.insert(found.end(), merge.sources.begin(), merge.sources.end());
   }
   const raft::Index last = not_applied ? not_applied->first - 1 : choice.end.index;
   for (const recovery::LogPart& part : choice.parts)
@@ -163,7 +164,7 @@ std::vector<std::string> RecoverReport::losses() const {
   if (not_applied) found.push_back("The new cluster lacks " + entries(not_applied->first, choice.end.index) + ", which cannot be applied: " + not_applied->why + ".");
   if (choice.database && members[choice.database->member].databases[choice.database->database].disputed)
     found.push_back("Some values may be wrong: the databases disagree, and no majority confirms the one that is used. If another one is right, name only its directory.");
-  if (choice.salvage) found.push_back("The rows of the damaged database that cannot be read are lost.");
+  found.insert(found.end(), merge.losses.begin(), merge.losses.end());
   std::uint64_t committed = 0;
   for (const MemberFiles& member : members) {
     if (member.log) committed = std::max(committed, member.log->commit);

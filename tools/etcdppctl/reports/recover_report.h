@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <etcdpp/recovery/choice.h>
+#include <etcdpp/recovery/merge.h>
 
 namespace etcdpp::ctl {
 
@@ -53,6 +54,8 @@ struct RecoverReport {
     std::string why;
   };
   std::optional<NotApplied> not_applied{};
+  /// It is empty unless the chosen database is damaged.
+  recovery::MergeReport merge{};
 
   // The new cluster. These are true for a dry run as well.
   std::int64_t old_revision = 0;

@@ -1,6 +1,7 @@
 #include "recover_state.h"
 
 #include <system_error>
+#include <utility>
 
 #include <etcdpp/backend/errc.h>
 #include <etcdpp/base/clock.h>
@@ -52,20 +53,21 @@ base::Result<Rebuilt> apply_chosen_entries(const std::vector<recovery::MemberFil
 
 }  // namespace
 
-base::Result<Rebuilt> rebuild_state(const std::vector<recovery::MemberFiles>& members, const recovery::Choice& choice,
+base::Result<Rebuilt> rebuild_state(const std::vector<recovery::MemberFiles>& members, recovery::Choice& choice,
                                     const std::string& snapshot, base::ProgressBar& progress) {
   base::Env& env = base::posix_env();
-  if (choice.database) {
+  recovery::MergeReport merge;
+  if (choice.salvage) {
+    ETCDPP_ASSIGN(merge, recovery::merge_databases(env, members, choice, snapshot, progress));
+  } else if (choice.database) {
     const std::string& path = members[choice.database->member].databases[choice.database->database].path;
-    if (choice.salvage)
-      ETCDPP_TRY(inspect::database::salvage_file(env, path, snapshot, true, progress));
-    else
-      ETCDPP_TRY(inspect::database::export_file(env, path, snapshot, true, progress));
+    ETCDPP_TRY(inspect::database::export_file(env, path, snapshot, true, progress));
   }
-  if (choice.parts.empty()) return Rebuilt{};
+  if (choice.parts.empty()) return Rebuilt{.merge = std::move(merge)};
   const std::string directory = snapshot + ".replay";
   ETCDPP_ASSIGN(Rebuilt rebuilt, apply_chosen_entries(members, choice, snapshot, directory, progress));
   ETCDPP_TRY(env.remove_tree(directory));
+  rebuilt.merge = std::move(merge);
   return rebuilt;
 }
 

@@ -30,7 +30,7 @@ struct Choice {
   Place end;
   /// Empty if the database is built again from the first entry of the log.
   std::optional<DatabaseChoice> database;
-  /// The database is damaged, so only the rows that can be read are used.
+  /// The database is damaged, so its unreadable rows must come from the others (merge.h).
   bool salvage = false;
   /// The entries after the database up to `end`, without a gap. Empty if the database has applied all of them.
   std::vector<LogPart> parts;
