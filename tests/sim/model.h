@@ -43,7 +43,7 @@ class Model {
   std::vector<mvccpb::KeyValue> range(std::string_view key, std::string_view range_end, std::int64_t at) const;
 
   /// HashKV of `revision` after a compaction to `compacted`. This is also what a compaction from `compacted` to
-  /// `revision` hashes. Nothing if no key is kept, because then rows count that a compaction has not deleted yet.
+  /// `revision` hashes. Nothing if no key is kept, because these two hashes may then differ.
   std::optional<std::uint32_t> hash(std::int64_t compacted, std::int64_t revision) const;
 
   /// The events that a watcher of the range must receive from revision `from` to below `to`. Compactions are ignored.

@@ -223,10 +223,8 @@ std::uint32_t Model::hash_rows(const std::vector<Row>& rows, std::int64_t compac
   return crc;
 }
 
-std::optional<std::uint32_t> Model::hash(std::int64_t revision) const {
-  const auto keep = kept(revision, false);
-  if (keep.empty()) return std::nullopt;
-  return hash_rows(rows_, compact_revision_, revision, keep);
+std::uint32_t Model::hash(std::int64_t revision) const {
+  return hash_rows(rows_, compact_revision_, revision, kept(revision, false));
 }
 
 void Model::compact(std::int64_t revision) {

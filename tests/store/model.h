@@ -71,9 +71,8 @@ class Model {
   std::int64_t compact_revision() const { return compact_revision_; }
   const std::map<std::string, std::int64_t>& leases() const { return leases_; }
 
-  /// HashKV at a revision ≥ the compact revision. Nothing if no row is kept, because by etcd's rule rows then count
-  /// that a compaction has not deleted yet.
-  std::optional<std::uint32_t> hash(std::int64_t revision) const;
+  /// HashKV at a revision ≥ the compact revision.
+  std::uint32_t hash(std::int64_t revision) const;
   /// The rows for the hash of the last compaction, with all rows that existed before it.
   std::uint32_t last_compaction_hash() const { return last_compaction_hash_; }
   /// The identities of the remaining rows, in order. A tombstone has a negative sub.

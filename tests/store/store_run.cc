@@ -273,9 +273,7 @@ void StoreRun::hash() {
     if (*got != *stored) differ("HashKV of " + std::to_string(at) + " is not the stored compaction hash");
     return;
   }
-  const auto wanted = model_.hash(at);
-  if (!wanted) return;
-  if (*got != mvcc::KeyValueHash{*wanted, model_.compact_revision(), at}) differ("HashKV of revision " + std::to_string(at) + " behind " + std::to_string(model_.compact_revision()));
+  if (*got != mvcc::KeyValueHash{model_.hash(at), model_.compact_revision(), at}) differ("HashKV of revision " + std::to_string(at) + " behind " + std::to_string(model_.compact_revision()));
 }
 
 void StoreRun::check_compaction_hashes() {

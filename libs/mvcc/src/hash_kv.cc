@@ -3,7 +3,7 @@
 #include <etcdpp/backend/buffer_set.h>
 #include <etcdpp/base/crc32c.h>
 #include <etcdpp/mvcc/errc.h>
-#include <etcdpp/mvcc/key_value.h>
+#include <etcdpp/mvcc/hashed_rows.h>
 #include <etcdpp/mvcc/range_reader.h>
 
 #include "row_sequence.h"
@@ -62,14 +62,9 @@ base::Result<bool> HashKv::step(std::size_t budget) {
       break;
     }
     ETCDPP_TRY(sequence_->met(row.revision));
-    bool bad = false;
-    const bool counts = hash_->counts(row, [&] {
-      const auto kv = decode_key_value(scan.value());
-      bad = !kv;
-      return kv && index.keeps(kv->key, row.revision, revision_, IndexRoot::Tombstones::kLeaveOut);
-    });
-    if (bad) return base::Error(Errc::kBadRow, "revision " + base::hex(scan.key()));
-    if (counts) hash_->add(scan.key(), scan.value());
+    const auto counts = is_hashed(*hash_, index, row, scan.value());
+    if (!counts) return base::Error(Errc::kBadRow, "revision " + base::hex(scan.key()));
+    if (*counts) hash_->add(scan.key(), scan.value());
     next_row_.assign(scan.key());
     next_row_.push_back('\0');
     ETCDPP_ASSIGN(there, scan.next());

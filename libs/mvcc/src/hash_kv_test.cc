@@ -165,6 +165,31 @@ TEST_CASE("hash: a compaction to 0 succeeds once and answers HashKV of revision 
   CHECK(hash_at(f, 0) == KeyValueHash{1084519789, -1, 0});
 }
 
+TEST_CASE("hash: an emptied store has the same hash before and after a compaction deletes its rows") {
+  for (std::int64_t compact = 2; compact <= 8; ++compact) {
+    CAPTURE(compact);
+    StoreFixture f;
+    f.put("a", "1");
+    f.put("a", "2");
+    f.put("b", "1");
+    f.erase(KeyRange::single("b"));
+    f.put("c", "1");
+    REQUIRE(f.put("c", "2") == 7);
+    f.erase(KeyRange::all());
+    REQUIRE(f.compact(compact));
+    f.publish();
+    const KeyValueHash before = hash_at(f, 0);
+    f.finish_compactions();
+    CHECK(hash_at(f, 0) == before);
+    std::vector<std::pair<std::string, std::string>> rows;
+    REQUIRE(f.backend->scan_key_rows([&](base::BytesView key, base::BytesView value) -> base::Result<> {
+      rows.emplace_back(key, value);
+      return {};
+    }));
+    CHECK(before.hash == plain_hash(rows, compact, 8, {}));
+  }
+}
+
 TEST_CASE("hash: random histories equal the rule on a plain list of rows, during and after compactions") {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     CAPTURE(seed);

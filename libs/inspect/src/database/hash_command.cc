@@ -1,6 +1,6 @@
 #include <etcdpp/base/crc32c.h>
 #include <etcdpp/inspect/database/hash_of_file.h>
-#include <etcdpp/mvcc/hash_kv.h>
+#include <etcdpp/mvcc/hashed_rows.h>
 
 #include "quiet_run.h"
 #include "rebuilt_index.h"
@@ -19,11 +19,7 @@ base::Result<mvcc::KeyValueHash> hash_key_values(Context& context, Source& sourc
   ETCDPP_TRY(source.scan(Bucket::kKey, [&](const Row& row) -> base::Result<> {
     const auto at = mvcc::decode_row_key(row.key);
     if (!row.intact || !at) return {};
-    const auto kept = [&] {
-      const auto kv = mvcc::decode_key_value(row.value);
-      return kv && root.keeps(kv->key, at->revision, revision, kTombstones);
-    };
-    if (hash.counts(*at, kept)) hash.add(row.key, row.value);
+    if (mvcc::is_hashed(hash, root, *at, row.value).value_or(false)) hash.add(row.key, row.value);
     return {};
   }));
   return hash.result();
