@@ -30,7 +30,12 @@ class Fixture:
         return at(self.name, *names)
 
     def chapters(self):
-        return list(Path(self.file("archive")).iterdir())
+        """The folders of an archive of format 1, which have plain WAL segments."""
+        return sorted({segment.parent for segment in Path(self.file("archive")).glob("*/*.wal")})
+
+    def timeline(self):
+        """The value of --life that chooses the release's archive."""
+        return "format-1" if self.chapters() else min(os.listdir(self.file("archive"))).rpartition("-")[2]
 
     def keys(self, moment):
         return json.loads(read(self.file("answers", f"{moment}.json")))
@@ -98,6 +103,7 @@ def open_all():
     check("there is a fixture with users", any(fixture.about_users("at_end") for fixture in fixtures))
     for fixture in fixtures:
         dump_tools_read(fixture)
+        timeline = fixture.timeline()
         snapshot, archive = fixture.file("snapshot.db"), fixture.file("archive")
         serves(fixture, restored(fixture, "from-snapshot", "snapshot", "restore", snapshot), "at_snapshot")
         last = str(fixture.keys("at_end")["header"]["revision"])
@@ -117,9 +123,9 @@ def open_all():
         empty.end()
         check(
             "a new cluster does not hide it",
-            "--life format-1" in run(CTL, "restore", fixture.file("shared"), "--latest")[1],
+            f"--life {timeline}" in run(CTL, "restore", fixture.file("shared"), "--latest")[1],
         )
-        restored(fixture, "chosen", "restore", fixture.file("shared"), "--life", "format-1", "--latest")
+        restored(fixture, "chosen", "restore", fixture.file("shared"), "--life", timeline, "--latest")
 
 
 run_parts(open_all)
