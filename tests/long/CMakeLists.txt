@@ -46,6 +46,7 @@ etcdpp_add_long_test(reproducible_arm64 15 [[tests/toolchains/reproducible --arc
 etcdpp_add_long_test(rolling_upgrade 12 [[tests/long/with_release 065711e tests/e2e/run rolling_upgrade]])
 etcdpp_add_long_test(users_upgrade 1 [[tests/long/with_release 065711e tests/e2e/run users_upgrade]])
 etcdpp_add_long_test(way_back 1 [[tests/long/with_release ce56b59d tests/e2e/run local_repairs]])
+etcdpp_add_long_test(fenced_release 2 [[tests/long/with_release 9df2d3d9 tests/e2e/run known_loss]])
 etcdpp_add_long_test(upgrade_from_etcd 10 [[tests/interop/run upgrade]])
 etcdpp_add_long_test(faults 31 [[CLUSTER_DURATION=30m CLUSTER_TIMEOUT=40m tests/interop/run cluster]])
 etcdpp_add_long_test(storms 11 [[CLUSTER_FAULT=storm CLUSTER_DURATION=10m CLUSTER_TIMEOUT=20m tests/interop/run cluster]])

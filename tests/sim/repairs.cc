@@ -95,6 +95,7 @@ Repairs::Opened Repairs::open(const Open& open_member) {
 base::Result<> Repairs::follow(const server::RepairPlan& plan) {
   using enum repair::Action;
   const repair::Action action = plan.decision.action;
+  server::remember_loss(options_, plan);
   if (action == kNone || action == kRefuse) return plan.refusal;
   if (!damaged_) {
     world_.violate(

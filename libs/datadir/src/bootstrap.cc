@@ -13,6 +13,7 @@
 #include <etcdpp/datadir/snapshot_recovery.h>
 #include <etcdpp/exchange/advice.h>
 #include <etcdpp/repair/errc.h>
+#include <etcdpp/repair/known_loss.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/known_bugs.h>
 #include <etcdpp/state/membership.h>
@@ -295,7 +296,10 @@ base::Result<Bootstrapped> bootstrap(const BootstrapOptions& options) {
   base::Env& env = options.env;
   const std::string data_dir = options.config.effective_data_dir();
   ETCDPP_TRY(check_access(options));
+  // An etcd that has failed at the fence leaves an empty database, which would block a repair.
+  if (repair::KnownLoss(env, data_dir, options.config.wal_dir).is_fenced()) ETCDPP_TRY(remove_empty_etcd_database(takeover_options(options)));
   ETCDPP_ASSIGN(const auto file, repair::PromiseFile::open(env, data_dir));
+  ETCDPP_TRY(check_known_loss(options, file->promises()));
   if (const auto& stored = file->promises(); stored && stored->underway) {
     ETCDPP_TRY(env.make_directories(options.config.snap_dir()));
     ETCDPP_TRY(finish_repair(options, database_options(state_options(options, stored->cluster_id, stored->member_id)), *file));

@@ -4,7 +4,9 @@
 
 #include <fmt/format.h>
 
+#include <etcdpp/backend/database_file.h>
 #include <etcdpp/repair/errc.h>
+#include <etcdpp/repair/known_loss.h>
 #include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/remains.h>
 
@@ -37,6 +39,22 @@ base::Error behind_promises(const config::Config& config, const std::string& has
 }
 
 }  // namespace
+
+base::Result<> check_known_loss(const BootstrapOptions& options, const std::optional<repair::Promises>& stored) {
+  const config::Config& config = options.config;
+  const repair::KnownLoss loss(options.env, config.effective_data_dir(), config.wal_dir);
+  if (!loss.any()) return {};
+  const bool only_markers_left = !stored && !wal::exists(options.env, config.effective_wal_dir()) &&
+                                 !options.env.exists(backend::database_path(config.effective_data_dir()));
+  // A member that joins has an id that has never served, so the markers are those of its predecessor.
+  if (only_markers_left && (options.joining || is_forced(config))) return loss.clear();
+  if (is_forced(config)) return {};
+  // A crash or a full disk may have left only one disk marked. The start fails in any case.
+  if (loss.promises_are_outdated()) static_cast<void>(loss.mark_promises_outdated());
+  const auto owner = wal::read_metadata(options.env, config.effective_wal_dir());
+  const bool of_this_member = stored && (!owner || *owner == wal::Metadata{stored->member_id, stored->cluster_id});
+  return loss.check(of_this_member && stored->floor);
+}
 
 base::Result<repair::Promises> promises_of(const BootstrapOptions& options, const wal::Metadata& owner) {
   ETCDPP_ASSIGN(const auto stored, repair::read_promises(options.env, options.config.effective_data_dir()));
@@ -76,6 +94,12 @@ base::Result<> record_promises(const BootstrapOptions& options, repair::Promises
   const bool is_behind = promises.floor || (!promises.members.empty() && members_will_change(boot));
   if (auto members = members_to_promise(boot.applied->membership, boot.member_id); members && !is_behind)
     promises.members = *std::move(members);
+  const repair::KnownLoss loss(options.env, config.effective_data_dir(), config.wal_dir);
+  if (const auto checked = loss.check(promises.floor.has_value()); !checked && is_forced(config)) {
+    options.logger.warn("ACKNOWLEDGED WRITES MAY BE LOST; the member starts, because a --force flag was given",
+                        {{"error", checked.error().message()}});
+    ETCDPP_TRY(loss.clear());
+  }
   ETCDPP_ASSIGN(boot.promises, repair::PromiseFile::open(options.env, config.effective_data_dir()));
   return boot.promises->write(std::move(promises));
 }

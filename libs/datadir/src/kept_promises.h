@@ -12,6 +12,10 @@ namespace etcdpp::server {
 
 /// How a start compares the log with the promises, and writes them anew.
 
+/// Refuses the files of a member that is known to have lost entries, unless a floor covers the loss or the operator
+/// has accepted it.
+base::Result<> check_known_loss(const BootstrapOptions& options, const std::optional<repair::Promises>& stored);
+
 /// The stored promises if they belong to the owner of the log, and otherwise new ones.
 base::Result<repair::Promises> promises_of(const BootstrapOptions& options, const wal::Metadata& owner);
 

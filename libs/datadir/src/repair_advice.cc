@@ -5,6 +5,8 @@
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/rfc3339.h>
 #include <etcdpp/base/shell_command.h>
+#include <etcdpp/repair/known_loss.h>
+#include <etcdpp/wal/wal.h>
 
 namespace etcdpp::server {
 
@@ -28,8 +30,15 @@ std::string way_by_hand(const config::Config& config, const repair::Examination&
 
 }  // namespace
 
-std::string repair_advice(const config::Config& config, repair::Reason reason, const repair::Examination& found) {
+std::string repair_advice(const config::Config& config, base::Env& env, repair::Reason reason,
+                          const repair::Examination& found) {
   std::string by_hand = way_by_hand(config, found);
+  const repair::KnownLoss loss(env, config.effective_data_dir(), config.wal_dir);
+  if (loss.any() && found.facts.has_other_voters)
+    by_hand += fmt::format(". If the others cannot regain a quorum, stop them, and add their data directories to `{}`",
+                           command_to_recover(config));
+  if (!loss.check(found.facts.floor.has_value()) && reason != repair::Reason::kForced)
+    by_hand += ". To accept the loss of acknowledged writes instead, start once with --force-truncate-wal";
   switch (reason) {
     case repair::Reason::kNone:
       return "Next step: " + by_hand;
@@ -40,7 +49,9 @@ std::string repair_advice(const config::Config& config, repair::Reason reason, c
                    : "The last start had --wal-dir " + base::shell_word(found.promises.wal_dir) + ", so give that flag";
       return fmt::format(
           "Nothing is repaired, because the disk of {} may only not be mounted: mount it. If it is lost: {}",
-          found.facts.end_of_log ? config.effective_data_dir() : config.effective_wal_dir(), by_hand);
+          loss.is_fenced() || wal::exists(env, config.effective_wal_dir()) ? config.effective_data_dir()
+                                                                           : config.effective_wal_dir(),
+          by_hand);
     case repair::Reason::kForeignFiles:
       return "Nothing is repaired, because the directory has files of etcd or of another member. If the right files "
              "are lost: " +

@@ -5,8 +5,10 @@
 #include <etcdpp/base/failpoint.h>
 #include <etcdpp/base/rfc3339.h>
 #include <etcdpp/mvcc/errc.h>
+#include <etcdpp/raft/errc.h>
 #include <etcdpp/repair/errc.h>
 #include <etcdpp/repair/examine.h>
+#include <etcdpp/repair/known_loss.h>
 #include <etcdpp/repair/set_aside.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/wal/wal.h>
@@ -44,7 +46,7 @@ bool has_unreadable_database(const RepairOptions& o) {
 std::optional<Kind> kind_of(const RepairOptions& o, const base::Error& error) {
   if (shows_damage(error)) return Kind::kDatabase;
   if (is_damage_of_log(error.code)) return Kind::kLogRefused;
-  if (error.code == repair::Errc::kFloorLost) return Kind::kRolledBack;
+  if (error.code == repair::Errc::kFloorLost || error.code == raft::Errc::kLostEntries) return Kind::kRolledBack;
   if (error.code == std::errc::io_error) return has_unreadable_database(o) ? Kind::kDatabase : Kind::kUnclear;
   if (error.code == Errc::kBadDataDirectory || error.code == wal::Errc::kSnapshotNotFound) return Kind::kUnclear;
   return std::nullopt;
@@ -78,10 +80,15 @@ RepairPlan plan_for(const RepairOptions& o, const repair::Finding& finding, cons
   if (plan.promises.underway && finding.kind == Kind::kUnclear) return plan;
   plan.decision = repair::decide(found->facts);
   const repair::Reason reason = plan.decision.reason;
+  const repair::Facts& facts = found->facts;
+  // A read error proves no loss, and neither does a wrong --wal-dir.
+  const bool ends_early = cause.code == wal::Errc::kLogEndsEarly || cause.code == repair::Errc::kLogBehindPromises;
+  plan.lost_entries =
+      ends_early && !facts.end_of_log && facts.has_other_voters && facts.obstacle == repair::Reason::kNone;
   // The refusals of a takeover say more than a repair could.
   const bool has_advice = reason == repair::Reason::kForeignFiles && finding.kind == Kind::kUnclear;
   if (plan.decision.action != Action::kNone && !has_advice)
-    plan.refusal.context += ". " + repair_advice(o.config, reason, *found);
+    plan.refusal.context += ". " + repair_advice(o.config, o.env, reason, *found);
   return plan;
 }
 
@@ -118,6 +125,14 @@ RepairPlan plan_repair(const RepairOptions& options, const base::Error& refused)
 
 RepairPlan plan_repair(const RepairOptions& options, const repair::Finding& finding) {
   return plan_for(options, finding, base::Error(repair::Errc::kNotRepaired, finding.what));
+}
+
+void remember_loss(const RepairOptions& options, const RepairPlan& plan) {
+  if (!plan.lost_entries) return;
+  const repair::KnownLoss loss(options.env, options.config.effective_data_dir(), options.config.wal_dir);
+  if (const auto fenced = loss.fence(); !fenced)
+    options.logger.error("failed to mark the WAL as incomplete; do not start another program on it",
+                         {{"error", fenced.error().message()}});
 }
 
 base::Result<> carry_out(const RepairOptions& options, const RepairPlan& plan) {

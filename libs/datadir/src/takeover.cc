@@ -46,7 +46,7 @@ base::Error refused(const std::string& database, const std::string& why) {
 base::Result<std::unique_ptr<base::File>> lock_log(const TakeoverOptions& o, const std::string& database) {
   const std::string directory = o.config.effective_wal_dir();
   ETCDPP_ASSIGN(const auto names, o.env.list(directory));
-  const auto newest = std::find_if(names.rbegin(), names.rend(), [](const std::string& name) { return name.ends_with(".wal"); });
+  const auto newest = std::find_if(names.rbegin(), names.rend(), [](const std::string& name) { return wal::parse_segment_name(name).has_value(); });
   if (newest == names.rend()) return refused(database, "there is no log in " + directory);
   ETCDPP_ASSIGN(auto file, o.env.open(directory + "/" + *newest, base::OpenMode::kReadWrite));
   if (auto locked = file->lock(false); !locked) {

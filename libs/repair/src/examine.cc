@@ -5,6 +5,7 @@
 #include <etcdpp/backend/database_file.h>
 #include <etcdpp/backend/errc.h>
 #include <etcdpp/repair/errc.h>
+#include <etcdpp/repair/known_loss.h>
 #include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/remains.h>
 #include <etcdpp/wal/wal.h>
@@ -99,8 +100,10 @@ class Examiner {
   base::Result<> read_files() {
     auto stored = read_promises(env_, setting_.data_dir);
     if (!stored && stored.error().code != Errc::kFloorLost) return stored.error();
-    if (!stored) finding_ = Kind::kRolledBack;
+    const KnownLoss loss(env_, setting_.data_dir, setting_.wal_dir);
+    if (!stored || loss.promises_are_outdated()) finding_ = Kind::kRolledBack;
     stored_ = stored.value_or(std::nullopt);
+    known_loss_ = finding_ == Kind::kRolledBack || !loss.check(stored_ && stored_->floor);
     ETCDPP_ASSIGN(database_, glimpse_database(env_, setting_.data_dir));
     stale_ = database_.identity.format_version.value_or(kFirstFormatWithPromises) < kFirstFormatWithPromises;
     if (!wal::exists(env_, wal_dir_)) return {};
@@ -145,7 +148,7 @@ class Examiner {
     const bool trusts_promises = stored_ && !stale_ && finding_ != Kind::kRolledBack;
     if (trusts_promises) facts.highest_term = std::max({stored_->term, database_.term, log_ ? log_->highest_term : 0});
     if (!log_) {
-      facts.log_damaged = stored_ || database_.unreadable || database_.index != 0 || finding_ == Kind::kRolledBack;
+      facts.log_damaged = stored_ || database_.unreadable || database_.index != 0 || known_loss_;
       return;
     }
     const raft::HardState& state = log_->hard_state;
@@ -154,7 +157,7 @@ class Examiner {
     const bool behind_promises = stored_ && (stored_->underway || log_->newest_segment < stored_->segment ||
                                              (knows_state && stored_->exceed(state)));
     const bool ends_early = log_->end && log_->end->second < std::max(database_.index, state.commit);
-    const bool lost_end = behind_promises || ends_early || finding_ == Kind::kRolledBack;
+    const bool lost_end = behind_promises || ends_early || known_loss_;
     facts.log_damaged = lost_end || !log_->damage.empty() || finding_ == Kind::kLogRefused;
     if (lost_end) return;
     facts.end_of_log = log_->end;
@@ -200,6 +203,8 @@ class Examiner {
   const std::string wal_dir_;
   std::optional<Promises> stored_;
   bool stale_ = false;
+  /// The WAL has lost entries that no floor covers, even if it looks whole.
+  bool known_loss_ = false;
   DatabaseGlimpse database_;
   std::optional<wal::Remains> log_;
 };

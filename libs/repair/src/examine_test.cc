@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <etcdpp/repair/known_loss.h>
 #include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/remains.h>
 #include <etcdpp/wal/wal.h>
@@ -127,6 +128,9 @@ TEST_CASE("examine: a lost end leaves only the term") {
   }
   SUBCASE("the whole log") {
     REQUIRE(written.env.remove_tree(kLog));
+  }
+  SUBCASE("a fence beside a WAL that looks whole") {
+    REQUIRE(KnownLoss(written.env, "/data", {}).fence());
   }
   SUBCASE("a later term") {
     ++written.promises.term;

@@ -2,6 +2,7 @@
 
 #include <etcdpp/base/no_space.h>
 #include <etcdpp/repair/errc.h>
+#include <etcdpp/repair/known_loss.h>
 #include <etcdpp/wal/layout.h>
 
 #include "promises_codec.h"
@@ -33,11 +34,16 @@ base::Result<> read_copies(base::Env& env, const std::string& path, Newest& newe
   return {};
 }
 
+/// Beside `member/LOST`, the file `REFILLING` does not imply a floor.
+bool expects_floor(base::Env& env, const std::string& data_dir) {
+  return is_refilling(env, data_dir) && !KnownLoss(env, data_dir, {}).promises_are_outdated();
+}
+
 base::Result<Newest> read_newest(base::Env& env, const std::string& data_dir) {
   Newest newest;
   ETCDPP_TRY(read_copies(env, promises_path(data_dir), newest));
   ETCDPP_TRY(read_copies(env, refilling_path(data_dir), newest));
-  if (is_refilling(env, data_dir) && !(newest.copy && newest.copy->promises.floor))
+  if (expects_floor(env, data_dir) && !(newest.copy && newest.copy->promises.floor))
     return base::Error(Errc::kFloorLost, promises_path(data_dir) + " and " + refilling_path(data_dir));
   return newest;
 }
@@ -95,6 +101,9 @@ base::Result<std::unique_ptr<PromiseFile>> PromiseFile::open(base::Env& env, con
 }
 
 base::Result<> PromiseFile::write(Promises promises) {
+  // The fence goes first, because a fence without a floor causes another refill.
+  if (promises_ && promises_->floor && !promises.floor)
+    ETCDPP_TRY(KnownLoss(env_, data_dir_, promises.wal_dir).remove_fence());
   promises_ = std::move(promises);
   base::Result<> written = write_files();
   if (written || !base::is_no_space(written.error()) || promises_->floor || promises_->underway) return written;
@@ -107,7 +116,7 @@ base::Result<> PromiseFile::write(Promises promises) {
 // The mark exists only while the file has a floor too. So a mark without a floor means that the floor is lost.
 base::Result<> PromiseFile::write_files() {
   const std::string member = wal::member_directory(data_dir_), own = wal::own_directory(data_dir_);
-  if (!promises_->floor && is_refilling(env_, data_dir_)) {
+  if (!promises_->floor && expects_floor(env_, data_dir_)) {
     ETCDPP_TRY(env_.remove(refilling_path(data_dir_)));
     ETCDPP_TRY(env_.sync_directory(member));
   }
@@ -123,7 +132,8 @@ base::Result<> PromiseFile::write_files() {
   if (!promises_->floor) return {};
   ETCDPP_ASSIGN(const auto mark, env_.open(refilling_path(data_dir_), base::OpenMode::kCreate));
   ETCDPP_TRY(write_copies(*mark, 0, bytes));
-  return env_.sync_directory(member);
+  ETCDPP_TRY(env_.sync_directory(member));
+  return KnownLoss(env_, data_dir_, promises_->wal_dir).fence();
 }
 
 base::Result<> mark_restored(base::Env& env, const std::string& data_dir) {

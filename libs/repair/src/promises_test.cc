@@ -4,6 +4,7 @@
 
 #include <etcdpp/base/crc32c.h>
 #include <etcdpp/repair/errc.h>
+#include <etcdpp/repair/known_loss.h>
 #include <etcdpp/repair/set_aside.h>
 
 #include <support/fault_env.h>
@@ -69,6 +70,9 @@ TEST_CASE("promises: a power loss at any call leaves the old or the new ones, ev
       env.crash(Loss::kRandom);
       const Promises found = read_promises(env, "/data").value().value();
       CHECK((found == after || (!written && found == before)));
+      const KnownLoss loss(env, "/data", "/log");
+      CHECK(loss.check(found.floor.has_value()));
+      if (written) CHECK(loss.is_fenced() == after.floor.has_value());
     }
   }
 }
@@ -83,6 +87,26 @@ TEST_CASE("promises: a floor outlasts the loss of either file, and its loss is n
   CHECK(read_promises(env, "/data").value() == promises);
   env.plant(refilling_path("/data"), "");
   CHECK(read_promises(env, "/data").error().code == Errc::kFloorLost);
+}
+
+TEST_CASE("promises: a known loss outlasts later writes, a power loss, and the loss of either disk") {
+  for (const char* disk : {"/data", "/log"}) {
+    test::FaultEnv env;
+    env.plant("/log/0000000000000000-0000000000000000.wal", "");
+    Promises floored = in_term(6);
+    floored.floor = raft::Floor::above(5);
+    REQUIRE(store(env, floored));
+    const KnownLoss loss(env, "/data", "/log");
+    REQUIRE(loss.mark_promises_outdated());
+    REQUIRE(store(env, in_term(7)));
+    env.crash(Loss::kAll);
+    CHECK(is_refilling(env, "/data"));
+    REQUIRE(env.remove_tree(disk));
+    CHECK_FALSE(loss.check(true));
+    REQUIRE(loss.clear());
+    CHECK(loss.check(false));
+    CHECK(read_promises(env, "/data"));
+  }
 }
 
 TEST_CASE("promises: a full disk leaves no stale file") {

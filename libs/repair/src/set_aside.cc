@@ -8,6 +8,8 @@
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/repair/errc.h>
+#include <etcdpp/repair/known_loss.h>
+#include <etcdpp/wal/fence.h>
 #include <etcdpp/wal/layout.h>
 
 namespace etcdpp::repair {
@@ -115,6 +117,7 @@ SetAside::SetAside(base::Env& env, const std::string& data_dir, const std::strin
 
 base::Result<> SetAside::log() const {
   ETCDPP_TRY(move(wal_dir_, wal::wal_directory(path_), [](const std::string& name) {
+    if (name == wal::kFenceName) return false;
     return name.ends_with(".wal") || (name.contains(".wal.") && name.ends_with(".broken"));
   }));
   return move(wal::snap_directory(data_dir_), wal::snap_directory(path_),
@@ -135,8 +138,9 @@ base::Result<> SetAside::everything() const {
                   [](const std::string& name) { return name == "promises"; }));
   ETCDPP_TRY(log());
   ETCDPP_TRY(database());
-  return move(wal::member_directory(data_dir_), wal::member_directory(path_),
-              [](const std::string& name) { return name == "REFILLING"; });
+  ETCDPP_TRY(move(wal::member_directory(data_dir_), wal::member_directory(path_),
+                  [](const std::string& name) { return name == "REFILLING"; }));
+  return KnownLoss(env_, data_dir_, wal_dir_).clear();
 }
 
 std::string SetAside::log_directory() const {

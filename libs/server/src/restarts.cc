@@ -6,6 +6,7 @@
 
 #include <etcdpp/datadir/self_repair.h>
 #include <etcdpp/raft/errc.h>
+#include <etcdpp/repair/known_loss.h>
 
 namespace etcdpp::server {
 
@@ -32,7 +33,14 @@ std::function<void(const base::Error&)> restart_or_fail(const Server::Options& o
   // The next run would obey these flags once more, and would repair nothing.
   const bool forced = options.config.force_new_cluster || options.config.force_truncate_wal;
   const std::string mode = forced ? std::string("off") : options.config.self_repair;
-  return [mode, restart = options.on_restart, fail = options.on_failure](const base::Error& error) {
+  const repair::KnownLoss loss(options.env, options.config.effective_data_dir(), options.config.wal_dir);
+  return [mode, loss, &logger = options.logger, restart = options.on_restart,
+          fail = options.on_failure](const base::Error& error) {
+    if (error.code == raft::Errc::kLostEntries) {
+      if (const auto marked = loss.mark_promises_outdated(); !marked)
+        logger.error("failed to record the loss of entries; do not start this member on its data directory again",
+                     {{"error", marked.error().message()}});
+    }
     if (restart && mode != "off" && shows_damage(error)) restart({}, true);
     if (restart && mode == "replace" && error.code == raft::Errc::kLostEntries)
       restart(encode_finding({FindingKind::kRolledBack, error.message()}), true);

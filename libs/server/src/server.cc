@@ -342,6 +342,7 @@ base::Result<> Server::Running::open_or_repair(const Options& options, const Mem
   const RepairOptions repairing{member.config, options.env, options.clock, logger_};
   bool retired = false;
   const auto follow = [&](RepairPlan plan) -> base::Result<> {
+    remember_loss(repairing, plan);
     switch (plan.decision.action) {
       case repair::Action::kNone:
       case repair::Action::kRefuse: return plan.refusal;

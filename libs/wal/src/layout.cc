@@ -1,5 +1,7 @@
 #include <etcdpp/wal/layout.h>
 
+#include <etcdpp/wal/fence.h>
+
 namespace etcdpp::wal {
 
 namespace {
@@ -49,7 +51,7 @@ std::string segment_name(SegmentId id) { return hex16(id.sequence) + "-" + hex16
 
 std::optional<SegmentId> parse_segment_name(std::string_view name) {
   SegmentId id;
-  if (!take_pair(name, ".wal", id.sequence, id.index)) return {};
+  if (name == kFenceName || !take_pair(name, ".wal", id.sequence, id.index)) return {};
   return id;
 }
 

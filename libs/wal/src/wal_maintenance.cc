@@ -5,6 +5,7 @@
 #include <etcdpp/base/no_space.h>
 #include <etcdpp/base/remove_in_pieces.h>
 #include <etcdpp/proto/raft_codec.h>
+#include <etcdpp/wal/fence.h>
 #include <etcdpp/wal/wal.h>
 
 #include "copy_file.h"
@@ -171,7 +172,7 @@ base::Result<> copy_file(base::Env& env, base::File& from, const std::string& to
 
 bool exists(base::Env& env, const std::string& directory) {
   const auto names = env.list(directory);
-  return names && std::any_of(names->begin(), names->end(), [](const std::string& name) { return name.ends_with(".wal"); });
+  return names && std::any_of(names->begin(), names->end(), [](const std::string& name) { return name.ends_with(".wal") && name != kFenceName; });
 }
 
 base::Result<Metadata> read_metadata(base::Env& env, const std::string& directory) {

@@ -74,7 +74,7 @@ type target struct {
 var (
 	database = target{"database", "member/etcdpp/data.lmdb", 0}
 	// Damage that takes the last seal with it cannot be told from a crash.
-	segment      = target{"log", "member/wal/*.wal", 2 * sector}
+	segment      = target{"log", "member/wal/0*.wal", 2 * sector}
 	snapshotFile = target{"snapshot file", "member/snap/*.snap", 0}
 	promises     = target{"promises", "member/etcdpp/promises", 0}
 )

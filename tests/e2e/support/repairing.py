@@ -38,7 +38,7 @@ def database(directory):
 
 
 def segment(directory):
-    return max(pathlib.Path(directory, "member/wal").glob("*.wal"))
+    return max(pathlib.Path(directory, "member/wal").glob("0*.wal"))
 
 
 def spoil(path, key):

@@ -8,6 +8,7 @@
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/inspect/log/records.h>
 #include <etcdpp/repair/errc.h>
+#include <etcdpp/repair/known_loss.h>
 #include <etcdpp/repair/promises.h>
 #include <etcdpp/wal/layout.h>
 
@@ -63,10 +64,12 @@ class StartJudge {
     verdict_.remarks.push_back({std::move(what), std::move(commands)});
   }
 
+  repair::KnownLoss known_loss() const { return {env_, files_.data_dir, options_.wal_dir}; }
+
   void tell_state_of_member() {
     if (env_.exists(wal::member_directory(files_.data_dir) + "/DIVERGED"))
       remark("the member has found that its data differ from those of a majority, so it serves no clients");
-    verdict_.refilling = repair::is_refilling(env_, files_.data_dir);
+    verdict_.refilling = repair::is_refilling(env_, files_.data_dir) && !known_loss().promises_are_outdated();
     if (verdict_.refilling)
       remark("the member is under a floor: until the leader has refilled it, these files have only a part of its data");
     for (StartVerdict::Remark& each : past_repairs(env_, files_.data_dir)) verdict_.remarks.push_back(std::move(each));
@@ -89,6 +92,10 @@ class StartJudge {
     if (!promises) {
       remark(promises.error().message());
       return fail_with(Found::kRolledBack);
+    }
+    if (const auto checked = known_loss().check(*promises && (*promises)->floor); !checked) {
+      remark(checked.error().message());
+      return fail_with(Found::kLogRefused);
     }
     if (*promises && (*promises)->underway) {
       verdict_.start = Start::kRepairs;

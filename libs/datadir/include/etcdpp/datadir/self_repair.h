@@ -20,6 +20,7 @@ namespace etcdpp::server {
 ///     auto member = Member::open(…);
 ///     if (!member) {
 ///       const RepairPlan plan = plan_repair(options, member.error());
+///       remember_loss(options, plan);
 ///       … return plan.refusal, unless the action is a repair; before a refill, wait for a sound member …
 ///       ETCDPP_TRY(carry_out(options, plan));
 ///       member = Member::open(…);
@@ -39,6 +40,8 @@ struct RepairPlan {
   repair::Promises promises;
   /// For kNone, kRefuse and kNewId: the line for the operator, with the cause and the next step.
   base::Error refusal;
+  /// The WAL has lost its end, on which other voters may rely.
+  bool lost_entries = false;
 };
 
 /// Whether this error of a start, or of a read of the database, shows damage. The next start finds it again.
@@ -51,6 +54,10 @@ bool has_member(const config::Config& config, base::Env& env);
 RepairPlan plan_repair(const RepairOptions& options, const base::Error& refused);
 /// The same for what a running member has found.
 RepairPlan plan_repair(const RepairOptions& options, const repair::Finding& finding);
+
+/// Fences the WAL if the plan has found lost entries. Call it before waiting or refusing: the evidence may be on the
+/// other disk, or in records that etcd ignores. A failure is logged.
+void remember_loss(const RepairOptions& options, const RepairPlan& plan);
 
 /// Writes the report, and records the repair in the promises. From then on, bootstrap() does the rest, also after a
 /// crash. For kNewId, it sets all files aside at once.
