@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include <etcdpp/base/error_category.h>
+#include <etcdpp/base/storage_fault.h>
 
 namespace etcdpp::backend {
 
@@ -27,10 +27,20 @@ std::string message_of(Errc code) {
   return "unknown";
 }
 
+base::StorageFault storage_fault_of(Errc code) {
+  switch (code) {
+    case Errc::kNotADatabase:
+    case Errc::kDamaged:
+    case Errc::kCorrupt: return base::StorageFault::kCorrupt;
+    case Errc::kNoSpace: return base::StorageFault::kOutOfSpace;
+    default: return base::StorageFault::kNone;
+  }
+}
+
 }  // namespace
 
 std::error_code make_error_code(Errc code) {
-  static const base::ErrorCategory category("backend", message_of);
+  static const base::StorageErrorCategory category("backend", message_of, storage_fault_of);
   return {static_cast<int>(code), category};
 }
 

@@ -158,7 +158,12 @@ std::array<std::optional<PageReader::Meta>, 2> PageReader::find_metas() {
 }
 
 base::Result<> PageReader::read_metas() {
-  const auto [first, second] = find_metas();
+  auto metas = find_metas();
+  if (!metas[0] && !metas[1]) {
+    ETCDPP_TRY(check_metas_readable(*file_, kUsualPageSize));
+    metas = find_metas();
+  }
+  const auto& [first, second] = metas;
   if (!first && !second) return base::Error(Errc::kNotADatabase, path());
   both_metas_ = first && second && first->page_size == second->page_size;
   meta_ = !second || (first && first->transaction > second->transaction) ? *first : *second;

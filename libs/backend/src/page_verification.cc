@@ -301,7 +301,11 @@ class PageReader::Verifier {
 };
 
 base::Result<> PageReader::verify_metas() {
-  const std::optional<Meta> metas[] = {read_meta(0), read_meta(page_size_)};
+  std::array metas = {read_meta(0), read_meta(page_size_)};
+  if (!metas[0] || !metas[1]) {
+    ETCDPP_TRY(check_metas_readable(*file_, page_size_));
+    metas = {read_meta(0), read_meta(page_size_)};
+  }
   for (std::uint64_t page : {0, 1}) {
     if (!metas[page]) return damaged(page, "is not a meta page");
     // Each transaction writes the meta page that the one before it has not written. Only in a new file are the two
@@ -314,6 +318,10 @@ base::Result<> PageReader::verify_metas() {
 }
 
 base::Result<> PageReader::verify_outline() {
+  if (!both_metas_) {
+    ETCDPP_TRY(check_metas_readable(*file_, page_size_));
+    ETCDPP_TRY(read_metas());
+  }
   if (!both_metas_) return base::Error(Errc::kDamaged, path() + ": one of the two meta pages is damaged");
   ETCDPP_ASSIGN(const std::uint64_t file_size, file_->size());
   // LMDB may leave the last pages unwritten if the same transaction has created and freed them, but the file is never

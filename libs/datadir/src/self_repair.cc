@@ -1,10 +1,9 @@
 #include <etcdpp/datadir/self_repair.h>
 
 #include <etcdpp/backend/database_file.h>
-#include <etcdpp/backend/errc.h>
 #include <etcdpp/base/failpoint.h>
 #include <etcdpp/base/rfc3339.h>
-#include <etcdpp/mvcc/errc.h>
+#include <etcdpp/base/storage_fault.h>
 #include <etcdpp/raft/errc.h>
 #include <etcdpp/repair/errc.h>
 #include <etcdpp/repair/examine.h>
@@ -23,12 +22,8 @@ namespace {
 using repair::Action;
 using Kind = repair::Finding::Kind;
 
-bool is_damage_of_log(const std::error_code& code) {
-  using enum wal::Errc;
-  for (const wal::Errc damage : {kFileNotFound, kSegmentMissing, kMetadataConflict, kMetadataMissing, kSnapshotMismatch,
-                                 kSliceOutOfRange, kCrcMismatch, kBadRecord, kUnexpectedEof, kLogEndsEarly})
-    if (code == damage) return true;
-  return code == repair::Errc::kLogBehindPromises;
+bool is_wal_error(const base::Error& error) {
+  return error.code.category() == make_error_code(wal::Errc::kBadRecord).category();
 }
 
 /// An I/O error of a start may also come from a write, or from another file.
@@ -38,16 +33,17 @@ bool has_unreadable_database(const RepairOptions& o) {
   base::Bytes piece(std::size_t{1} << 20, '\0');
   for (std::uint64_t offset = 0;; offset += piece.size()) {
     const auto read = (*file)->read_at(offset, piece.data(), piece.size());
-    if (!read) return read.error().code == std::errc::io_error;
+    if (!read) return base::is_corrupt_or_unreadable(read.error());
     if (*read < piece.size()) return false;
   }
 }
 
 std::optional<Kind> kind_of(const RepairOptions& o, const base::Error& error) {
   if (shows_damage(error)) return Kind::kDatabase;
-  if (is_damage_of_log(error.code)) return Kind::kLogRefused;
+  if (is_wal_error(error) && base::storage_fault(error) != base::StorageFault::kNone) return Kind::kLogRefused;
+  if (error.code == repair::Errc::kLogBehindPromises) return Kind::kLogRefused;
   if (error.code == repair::Errc::kFloorLost || error.code == raft::Errc::kLostEntries) return Kind::kRolledBack;
-  if (error.code == std::errc::io_error) return has_unreadable_database(o) ? Kind::kDatabase : Kind::kUnclear;
+  if (base::is_corrupt_or_unreadable(error)) return has_unreadable_database(o) ? Kind::kDatabase : Kind::kUnclear;
   if (error.code == Errc::kBadDataDirectory || error.code == wal::Errc::kSnapshotNotFound) return Kind::kUnclear;
   return std::nullopt;
 }
@@ -101,9 +97,9 @@ repair::Method method_of(Action action) {
 }  // namespace
 
 bool shows_damage(const base::Error& error) {
-  const std::error_code& code = error.code;
-  return code == backend::Errc::kDamaged || code == backend::Errc::kCorrupt || code == backend::Errc::kNotADatabase ||
-         code == mvcc::Errc::kBadRow || code == mvcc::Errc::kBadRowKey || code == mvcc::Errc::kRowMissing;
+  // An errno does not tell which file it is about.
+  return base::storage_fault(error) == base::StorageFault::kCorrupt && !base::is_system_error(error) &&
+         !is_wal_error(error);
 }
 
 bool has_member(const config::Config& config, base::Env& env) {

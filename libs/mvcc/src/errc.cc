@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include <etcdpp/base/error_category.h>
+#include <etcdpp/base/storage_fault.h>
 
 namespace etcdpp::mvcc {
 namespace {
@@ -20,10 +20,19 @@ std::string message_of(Errc code) {
   return "mvcc: unknown error";
 }
 
+base::StorageFault storage_fault_of(Errc code) {
+  switch (code) {
+    case Errc::kBadRowKey:
+    case Errc::kBadRow:
+    case Errc::kRowMissing: return base::StorageFault::kCorrupt;
+    default: return base::StorageFault::kNone;
+  }
+}
+
 }  // namespace
 
 const std::error_category& mvcc_category() noexcept {
-  static const base::ErrorCategory category("mvcc", message_of);
+  static const base::StorageErrorCategory category("mvcc", message_of, storage_fault_of);
   return category;
 }
 

@@ -4,6 +4,7 @@
 #include <future>
 #include <utility>
 
+#include <etcdpp/base/storage_fault.h>
 #include <etcdpp/config/source_address.h>
 #include <etcdpp/lease/errc.h>
 #include <etcdpp/member/member.h>
@@ -29,6 +30,8 @@ constexpr base::Duration kLeasePatience = std::chrono::seconds(1);
 constexpr base::Duration kRoomPatience = std::chrono::seconds(1);
 /// Raft asks for a snapshot at each heartbeat, and each one costs a commit. A member without room gets fewer.
 constexpr base::Duration kOfferPause = std::chrono::seconds(2);
+/// If every database is corrupt, each attempt costs a change of leader.
+constexpr base::Duration kPauseAfterBadRead = std::chrono::seconds(10);
 /// No cluster holds so many elections without this member. A term near 2^64 would spread, and end all elections for ever.
 constexpr raft::Term kLargestTermJump = raft::Term{1} << 40;
 
@@ -101,7 +104,7 @@ void PeerNetwork::start(Member& member, const KeyHasher& hasher, Events events) 
                                                    .source_address = config::peer_source_address(config_)},
                      io_[0], static_cast<transport::LocalMember&>(*this));
   guard_origin();
-  transfers_.emplace(member.basics(), member.storage(), *transport_);
+  transfers_.emplace(member.basics(), member.storage(), *transport_, [this](raft::NodeId to, const base::Error& error) { snapshot_unreadable(to, error); });
   alarm_.emplace(io_[0]);
   state_watch_.emplace(member, *this, io_[0], events_.on_diverged);
   corruption_checks_.emplace(member, *this, io_[0], hasher);
@@ -258,7 +261,19 @@ bool PeerNetwork::may_offer_snapshot(raft::NodeId to) {
   const base::Instant now = clock_.now();
   const std::lock_guard lock(mutex_);
   std::erase_if(next_offers_, [now](const auto& offer) { return offer.second <= now; });
-  return member_->room_of(to) != Room::kNone || next_offers_.try_emplace(to, now + kOfferPause).second;
+  if (next_offers_.contains(to)) return false;
+  if (member_->room_of(to) == Room::kNone) next_offers_[to] = now + kOfferPause;
+  return true;
+}
+
+// The receiver is out of service already, so the quorum may depend on this member. It stays, and lets another one send.
+void PeerNetwork::snapshot_unreadable(raft::NodeId to, const base::Error& error) {
+  {
+    const std::lock_guard lock(mutex_);
+    next_offers_[to] = clock_.now() + kPauseAfterBadRead;
+  }
+  if (base::storage_fault(error) == base::StorageFault::kCorrupt) events_.on_corruption(error);
+  member_->cluster().move_leader(raft::kNone, clock_.now() + config_.election_timeout, [](const base::Result<>&) {});
 }
 
 void PeerNetwork::send_snapshot(raft::Message message) {

@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <atomic>
+#include <utility>
+
 #include <etcdpp/base/human_bytes.h>
 #include <etcdpp/config/source_address.h>
 #include <etcdpp/datadir/self_repair.h>
@@ -64,14 +67,29 @@ base::Result<> RepairWatch::report(repair::Finding finding) {
   if (requested && member.facts()->membership.is_last_voter(member.state().member_id))
     return refuse("it is the only voter, so no other member could refill it");
   if (requested && member.state().refilling) return {};
+  const std::lock_guard lock(mutex_);
   if (!requested) member.set_damaged(true);
   if (!requested && member.config().self_repair == "off") return refuse("it runs with --self-repair=off");
   if (!ports_.restart) return refuse("this program cannot start it again");
-  if (pursuing_.exchange(true)) return {};
   member.set_damaged(true);
+  requested_ = requested_ || requested;
+  if (std::exchange(pursuing_, true)) return {};
   const base::Result<> started = threads_.start([this, finding = std::move(finding)] { pursue(finding); });
-  if (!started) pursuing_ = false;
+  if (!started) pursuing_ = requested_ = false;
   return started;
+}
+
+void RepairWatch::withdraw_damage() {
+  const std::lock_guard lock(mutex_);
+  if (requested_ || !ports_.member.state().damaged) return;
+  ports_.member.set_damaged(false);
+  ports_.member.basics().logger.warn("a full scrub has found no damage, so this member no longer needs a repair");
+}
+
+bool RepairWatch::end_if_withdrawn() {
+  const std::lock_guard lock(mutex_);
+  pursuing_ = ports_.member.state().damaged;
+  return !pursuing_;
 }
 
 void RepairWatch::pursue(const repair::Finding& finding) {
@@ -88,13 +106,15 @@ void RepairWatch::pursue(const repair::Finding& finding) {
       logger.warn("the damage is no longer there, so nothing is repaired", {{"finding", finding.what}});
     else
       logger.error("this member cannot repair itself, and runs on", {{"error", plan.refusal.context}});
-    member.set_damaged(action != repair::Action::kNone && !requested);
-    pursuing_ = false;
+    const std::lock_guard lock(mutex_);
+    if (action == repair::Action::kNone || requested) member.set_damaged(false);
+    pursuing_ = requested_ = false;
     return;
   }
   Questions questions(member.clock(), ports_.tls, config::peer_source_address(member.config()));
   for (std::string told;;) {
     const std::string why = objection(questions);
+    if (end_if_withdrawn()) return;
     if (why.empty()) break;
     if (std::exchange(told, why) != why)
       logger.error("this member needs a repair, and runs on until the others can do without it",

@@ -32,7 +32,8 @@ void SnapshotTransfers::run(raft::Message message, OutgoingSnapshot snapshot) {
     if (log.is_slow(storage_.present_sync())) std::this_thread::sleep_for(kPauseOfSlowLog);
     return {};
   };
-  const std::string to = base::hex(message.to);
+  const raft::NodeId receiver = message.to;
+  const std::string to = base::hex(receiver);
   message.snapshot = std::make_shared<const raft::Snapshot>(std::move(snapshot.snapshot));
   const transport::DatabaseForm form = transport_.form_taken_by(message.to);
   const auto prepared = snapshot.prepare(form, pace);
@@ -46,7 +47,7 @@ void SnapshotTransfers::run(raft::Message message, OutgoingSnapshot snapshot) {
   const auto written = prepared ? snapshot.write(form, [&](base::BytesView bytes) { return database->write(bytes); }, pace) : prepared;
   if (written) return database->end();
   basics_.logger.warn("failed to send database snapshot", {{"remote-peer-id", to}, {"error", written.error().message()}});
-  if (is_fatal(written.error())) basics_.failure.report("database cannot be read", written.error());
+  if (is_fatal(written.error())) on_bad_read_(receiver, written.error());
 }
 
 void SnapshotTransfers::stop() {

@@ -4,6 +4,7 @@
 
 #include <etcdpp/backend/database_file.h>
 #include <etcdpp/backend/errc.h>
+#include <etcdpp/base/storage_fault.h>
 #include <etcdpp/repair/errc.h>
 #include <etcdpp/repair/known_loss.h>
 #include <etcdpp/wal/layout.h>
@@ -49,9 +50,7 @@ base::Result<DatabaseGlimpse> glimpse_database(base::Env& env, const std::string
   if (!glimpse.exists) return glimpse;
   const base::Result<> read = read_glimpse(env, path, glimpse);
   if (read) return glimpse;
-  if (const std::error_code code = read.error().code;
-      code != std::errc::io_error && code.category() != make_error_code(backend::Errc::kDamaged).category())
-    return read.error();
+  if (!base::is_corrupt_or_unreadable(read.error())) return read.error();
   glimpse.unreadable = true;
   return glimpse;
 }

@@ -136,6 +136,12 @@ TEST_CASE("examine: a lost end leaves only the term") {
     ++written.promises.term;
     REQUIRE(PromiseFile::open(written.env, "/data").value()->write(written.promises));
   }
+  SUBCASE("a checksum error of the file system") {
+    written.env.on_call = [&](test::FaultEnv::Call call, const std::string& path) {
+      const bool fails = call == test::FaultEnv::Call::kRead && path == written.segments.back();
+      return fails ? std::optional(std::errc::bad_message) : std::nullopt;
+    };
+  }
   SUBCASE("an unreadable segment") {
     written.env.on_call = [&](test::FaultEnv::Call call, const std::string& path) {
       const bool fails = call == test::FaultEnv::Call::kRead && path == written.segments.back();
@@ -174,6 +180,14 @@ TEST_CASE("examine: what is no damage leads to no repair") {
       return path == written.segments.front() ? std::optional(std::errc::permission_denied) : std::nullopt;
     };
     CHECK_FALSE(examine(written.env, {.data_dir = "/data"}, Finding::Kind::kLogRefused));
+  }
+  SUBCASE("a lack of memory while the database is read") {
+    written.env.plant("/data/member/etcdpp/data.lmdb", "");
+    written.env.on_call = [](test::FaultEnv::Call call, const std::string& path) {
+      const bool fails = call == test::FaultEnv::Call::kRead && path.ends_with(".lmdb");
+      return fails ? std::optional(std::errc::not_enough_memory) : std::nullopt;
+    };
+    CHECK_FALSE(examine(written.env, {.data_dir = "/data"}, Finding::Kind::kUnclear));
   }
   SUBCASE("a database of etcd") {
     written.env.plant("/data/member/snap/db", "");

@@ -1,6 +1,7 @@
 #include <etcdpp/repair/promises.h>
 
 #include <etcdpp/base/no_space.h>
+#include <etcdpp/base/storage_fault.h>
 #include <etcdpp/repair/errc.h>
 #include <etcdpp/repair/known_loss.h>
 #include <etcdpp/wal/layout.h>
@@ -26,7 +27,7 @@ base::Result<> read_copies(base::Env& env, const std::string& path, Newest& newe
   for (std::size_t place = 0; place < kCopies; ++place) {
     base::Bytes bytes(kCopyBytes, '\0');
     const auto read = file->read_at(place * kCopyBytes, bytes.data(), bytes.size());
-    if (!read && read.error().code != std::errc::io_error) return read.error();
+    if (!read && !base::is_corrupt_or_unreadable(read.error())) return read.error();
     std::optional<Copy> copy = read ? decode_copy(bytes) : std::nullopt;
     if (copy && copy->format > kPromisesFormat) return base::Error(Errc::kNewerFormat, path);
     if (copy && (!newest.copy || copy->generation > newest.copy->generation)) newest = {std::move(copy), place};

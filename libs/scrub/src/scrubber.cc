@@ -1,11 +1,11 @@
 #include <etcdpp/scrub/scrubber.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <utility>
 
 #include <etcdpp/backend/errc.h>
 #include <etcdpp/backend/live_verification.h>
+#include <etcdpp/base/storage_fault.h>
 #include <etcdpp/wal/errc.h>
 #include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/live_verification.h>
@@ -33,12 +33,7 @@ constexpr base::Duration kAfterFailure = 10s;
 constexpr base::Duration kLongestWait = 1min;
 
 bool is_damage(const base::Error& error) {
-  const std::error_code& code = error.code;
-  if (code == backend::Errc::kDamaged || code == backend::Errc::kNotADatabase) return true;
-  if (code.category() == make_error_code(wal::Errc::kBadRecord).category()) return true;
-  // File systems with checksums report with the last two.
-  return code.category() == std::generic_category() &&
-         (code.value() == ENOENT || code.value() == EIO || code.value() == EBADMSG || code.value() == EUCLEAN);
+  return base::is_corrupt_or_unreadable(error) || base::storage_fault(error) == base::StorageFault::kMissing;
 }
 
 }  // namespace
@@ -86,6 +81,7 @@ base::Result<> Scrubber::finish_pass() {
   finished_milliseconds_ = ports_.clock.wall_milliseconds();
   keep_bookmark();
   damaged_ = found != 0;
+  if (found == 0 && ports_.on_clean_pass) ports_.on_clean_pass();
   ++passes_;
   ports_.logger.info("scrub finished", {{"findings", found}});
   return {};
@@ -95,7 +91,7 @@ template <typename Read>
 auto Scrubber::confirmed(Part part, const Read& read) -> decltype(read()) {
   auto first = read();
   if (first || !is_damage(first.error())) return first;
-  const bool may_be_outage = first.error().code == std::errc::io_error;
+  const bool may_be_outage = base::storage_fault(first.error()) == base::StorageFault::kUnreadable;
   ETCDPP_TRY(rest(may_be_outage ? std::min(kAfterIoError, ports_.interval) : kBeforeSecondRead));
   auto second = read();
   if (second || !is_damage(second.error())) return second;

@@ -7,7 +7,8 @@
 namespace etcdpp::server {
 
 ScrubThread::ScrubThread(Member& member, base::Env& env,
-                         std::function<void(scrub::Part, const base::Error&)> on_finding)
+                         std::function<void(scrub::Part, const base::Error&)> on_finding,
+                         std::function<void()> on_clean_pass)
     : interval_(member.config().scrub_interval),
       scrubber_({
           .env = env,
@@ -22,6 +23,7 @@ ScrubThread::ScrubThread(Member& member, base::Env& env,
                           pace = LogPace()]() mutable { return pace.is_slow(member.storage().present_sync()); },
           .rest = [this](base::Duration time) { return rest(time); },
           .on_finding = std::move(on_finding),
+          .on_clean_pass = std::move(on_clean_pass),
       }) {}
 
 base::Result<> ScrubThread::start() {

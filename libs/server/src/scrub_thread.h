@@ -17,8 +17,9 @@ namespace etcdpp::server {
 /// Threads: start() and stop() in that of the owner; collect() in any. Ownership: the member must outlive it.
 class ScrubThread {
  public:
-  /// `on_finding` runs in the new thread.
-  ScrubThread(Member& member, base::Env& env, std::function<void(scrub::Part, const base::Error&)> on_finding);
+  /// The callbacks run in the new thread.
+  ScrubThread(Member& member, base::Env& env, std::function<void(scrub::Part, const base::Error&)> on_finding,
+              std::function<void()> on_clean_pass);
   ScrubThread(const ScrubThread&) = delete;
   ScrubThread& operator=(const ScrubThread&) = delete;
   ~ScrubThread() { stop(); }

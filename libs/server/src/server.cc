@@ -27,6 +27,7 @@
 #include <etcdpp/api/watch/watch_service.h>
 #include <etcdpp/base/processors.h>
 #include <etcdpp/base/shell_command.h>
+#include <etcdpp/base/storage_fault.h>
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/config/write_advice.h>
 #include <etcdpp/datadir/retired_files.h>
@@ -81,6 +82,9 @@ constexpr std::size_t kWatchHistoryBytes = 1u << 20;
 
 /// The least room that the database keeps for a full disk. With the log's two segments, a member fits into 160 MB.
 constexpr std::uint64_t kReserveBytes = 12u << 20;
+
+/// A start that cannot read a file tries again after this time, before it gives the file up.
+constexpr base::Duration kReadOutage = std::chrono::seconds(5);
 
 /// As etcd, this only warns. What the member creates in the directory is private in any case.
 void check_permissions(const std::string& data_dir, base::Logger& logger) {
@@ -140,6 +144,7 @@ class Server::Running {
   void add_services(std::uint64_t seed);
   /// Adds what finds damage, rollbacks and differences, and what acts on them.
   void add_repairs(base::Env& env, bool existed);
+  void report_damage(scrub::Part part, const base::Error& damage);
   void add_archive(base::Env& env, std::optional<Archiver::Target> target);
   /// The data of this member are wrong. Its clients shall go on elsewhere.
   void turn_away(base::Env& env);
@@ -261,7 +266,8 @@ base::Result<> Server::Running::start(Options options) {
   threads_ = std::make_unique<Threads>(*member_, io_, core_, *watch_, readers_, archiver_.get(), [this, &env] { renew_self_signed(config_, env, logger_); });
   if (on_peer_port) on_peer_port({*member_, [this] { threads_->core().wake(); }});
   if (network_)
-    network_->start(*member_, *hasher_, {.on_messages = [this] { threads_->core().heard_peers(); }, .on_removed = on_removed, .on_diverged = [this, &env] { turn_away(env); }});
+    network_->start(*member_, *hasher_, {.on_messages = [this] { threads_->core().heard_peers(); }, .on_removed = on_removed, .on_diverged = [this, &env] { turn_away(env); },
+                                         .on_corruption = [this](const base::Error& error) { report_damage(scrub::Part::kDatabase, error); }});
   if (options.on_waiting) options.on_waiting("a majority of the cluster");
   // A refill may take long, and a probe must not end it. gRPC still waits, so that clients choose another member.
   std::vector<std::string_view> early = {kEarlyMetrics};
@@ -361,7 +367,8 @@ base::Result<> Server::Running::open_or_repair(const Options& options, const Mem
     if (options.on_repair) options.on_repair();
     return carry_out(repairing, plan);
   };
-  if (const std::optional<repair::Finding> finding = decode_finding(options.finding)) {
+  // Opening verifies the whole database from the disk, so damage there counts only if it is found again.
+  if (const auto finding = decode_finding(options.finding); finding && finding->kind != repair::Finding::Kind::kDatabase) {
     RepairPlan plan = plan_repair(repairing, *finding);
     if (plan.decision.action == repair::Action::kRefuse && finding->kind == repair::Finding::Kind::kRequested)
       logger_.error("this member cannot be refilled, and runs on", {{"error", plan.refusal.context}});
@@ -369,25 +376,36 @@ base::Result<> Server::Running::open_or_repair(const Options& options, const Mem
       ETCDPP_TRY(follow(std::move(plan)));
   }
   // A repair from the member's own files may reveal more damage.
-  for (std::size_t repairs = 0; !retired; ++repairs) {
+  bool waited = false;
+  for (std::size_t repairs = 0; !retired;) {
     auto opened = Member::open(member);
     if (opened) {
       member_ = std::move(*opened);
       return {};
     }
-    if (repairs == repair::kMethods.size()) return opened.error();
-    ETCDPP_TRY(follow(plan_repair(repairing, opened.error())));
+    RepairPlan plan = plan_repair(repairing, opened.error());
+    // Without an action, the files can be read. The error may then be that of an fsync, which is never repeated.
+    const bool may_be_outage = base::storage_fault(opened.error()) == base::StorageFault::kUnreadable && plan.decision.action != repair::Action::kNone;
+    if (may_be_outage && !std::exchange(waited, true)) {
+      logger_.warn("a file cannot be read; trying again before it counts as damaged", {{"error", opened.error().message()}});
+      std::this_thread::sleep_for(kReadOutage);
+      continue;
+    }
+    if (repairs++ == repair::kMethods.size()) return opened.error();
+    ETCDPP_TRY(follow(std::move(plan)));
   }
   return {};
 }
 
-void Server::Running::add_repairs(base::Env& env, bool existed) {
+void Server::Running::report_damage(scrub::Part part, const base::Error& damage) {
   using Kind = repair::Finding::Kind;
+  const auto reported = repairs_->report({part == scrub::Part::kLog ? Kind::kLog : Kind::kDatabase, damage.message()});
+  if (!reported) logger_.error("this member runs on with damaged files; save a snapshot now", {{"error", reported.error().message()}});
+}
+
+void Server::Running::add_repairs(base::Env& env, bool existed) {
   if (config_.scrub_interval > base::Duration{}) {
-    scrub_.emplace(*member_, env, [this](scrub::Part part, const base::Error& damage) {
-      const auto reported = repairs_->report({part == scrub::Part::kLog ? Kind::kLog : Kind::kDatabase, damage.message()});
-      if (!reported) logger_.error("this member runs on with damaged files; save a snapshot now", {{"error", reported.error().message()}});
-    });
+    scrub_.emplace(*member_, env, [this](scrub::Part part, const base::Error& damage) { report_damage(part, damage); }, [this] { repairs_->withdraw_damage(); });
     metrics_page_->add([this](Families& families) { scrub_->collect(families); });
   }
   if (!network_) return;

@@ -1,15 +1,12 @@
 #include <etcdpp/state/failure.h>
 
 #include <etcdpp/backend/errc.h>
-#include <etcdpp/mvcc/errc.h>
+#include <etcdpp/base/storage_fault.h>
 
 namespace etcdpp::server {
 
 bool is_fatal(const base::Error& error) {
-  if (error.code == std::errc::io_error) return true;
-  return error.code == backend::Errc::kCorrupt || error.code == backend::Errc::kEngine ||
-         error.code == mvcc::Errc::kBadRow || error.code == mvcc::Errc::kBadRowKey ||
-         error.code == mvcc::Errc::kRowMissing;
+  return base::is_corrupt_or_unreadable(error) || error.code == backend::Errc::kEngine;
 }
 
 base::Error half_done(const base::Error& error) {

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include <etcdpp/base/error_category.h>
+#include <etcdpp/base/storage_fault.h>
 
 namespace etcdpp::wal {
 
@@ -33,10 +33,29 @@ std::string message_of(Errc code) {
   }
   return "wal: unknown error";
 }
+
+base::StorageFault storage_fault_of(Errc code) {
+  switch (code) {
+    case Errc::kMetadataConflict:
+    case Errc::kMetadataMissing:
+    case Errc::kSnapshotMismatch:
+    case Errc::kSliceOutOfRange:
+    case Errc::kCrcMismatch:
+    case Errc::kBadRecord:
+    case Errc::kUnexpectedEof:
+    case Errc::kLogEndsEarly:
+    case Errc::kEmptySnapshot:
+    case Errc::kSnapshotCrcMismatch: return base::StorageFault::kCorrupt;
+    case Errc::kFileNotFound:
+    case Errc::kSegmentMissing: return base::StorageFault::kMissing;
+    default: return base::StorageFault::kNone;
+  }
+}
+
 }  // namespace
 
 std::error_code make_error_code(Errc e) {
-  static const base::ErrorCategory category("wal", message_of);
+  static const base::StorageErrorCategory category("wal", message_of, storage_fault_of);
   return {static_cast<int>(e), category};
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <etcdpp/base/storage_fault.h>
 #include <etcdpp/proto/raft_codec.h>
 #include <etcdpp/wal/errc.h>
 
@@ -17,10 +18,6 @@ bool is_plausible(raft::Term term) {
   return term != 0 && term < raft::Term{1} << 48;
 }
 
-bool is_hole(const base::Error& error) {
-  return error.code == std::errc::io_error || error.code.category() == make_error_code(Errc::kBadRecord).category();
-}
-
 /// Unlike begun_segments(), this accepts gaps.
 base::Result<std::vector<std::string>> remaining_segments(base::Env& env, const std::string& directory) {
   ETCDPP_ASSIGN(std::vector<std::string> names, env.list(directory));
@@ -28,7 +25,7 @@ base::Result<std::vector<std::string>> remaining_segments(base::Env& env, const 
   if (names.empty()) return base::Error(Errc::kFileNotFound, directory);
   while (names.size() > 1) {
     const base::Result<bool> unbegun = is_unbegun(env, directory + "/" + names.back());
-    if (!unbegun && !is_hole(unbegun.error())) return unbegun.error();
+    if (!unbegun && !base::is_corrupt_or_unreadable(unbegun.error())) return unbegun.error();
     if (!unbegun.value_or(false)) break;
     names.pop_back();
   }
@@ -78,7 +75,7 @@ class RemainsReader {
         continue;
       }
       if (next || reader.is_torn_tail(next.error())) break;
-      if (!is_hole(next.error())) return next.error();
+      if (!base::is_corrupt_or_unreadable(next.error())) return next.error();
       hole(next.error().message());
       const auto seal = first_seal ? next_seal(*present.file, *first_seal, reader.last_valid_offset()) : std::nullopt;
       if (!seal) break;

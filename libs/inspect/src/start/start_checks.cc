@@ -8,6 +8,7 @@
 #include <etcdpp/backend/backend.h>
 #include <etcdpp/backend/database_file.h>
 #include <etcdpp/backend/received_database.h>
+#include <etcdpp/base/storage_fault.h>
 #include <etcdpp/exchange/import.h>
 #include <etcdpp/inspect/database/files.h>
 #include <etcdpp/repair/promises.h>
@@ -44,9 +45,7 @@ bool is_of_etcdpp(const std::string& file) {
 
 /// A reader that lacks a permission has found no damage.
 Objected objection_for(const base::Error& error) {
-  const bool of_system =
-      error.code.category() == std::generic_category() || error.code.category() == std::system_category();
-  if (of_system && error.code != std::errc::io_error) return error;
+  if (base::is_system_error(error) && !base::is_corrupt_or_unreadable(error)) return error;
   // The verdict has its own commands.
   const std::string message = error.message();
   return Objection{About::kLog, "the log is damaged (" + message.substr(0, message.find("; to see what")) + ")"};

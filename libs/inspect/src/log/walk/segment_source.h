@@ -5,6 +5,7 @@
 #include <string>
 
 #include <etcdpp/base/env.h>
+#include <etcdpp/base/storage_fault.h>
 
 namespace etcdpp::inspect::log {
 
@@ -29,12 +30,12 @@ class SegmentSource {
 
   base::Result<std::size_t> read_at(std::uint64_t offset, char* out, std::size_t length) {
     auto got = file_->read_at(offset, out, length);
-    if (got || got.error().code != std::errc::io_error) return got;
+    if (got || !base::is_corrupt_or_unreadable(got.error())) return got;
     std::size_t done = 0;
     while (done < length) {
       const std::size_t piece = std::min<std::size_t>(length - done, kBlock - static_cast<std::size_t>((offset + done) % kBlock));
       got = file_->read_at(offset + done, out + done, piece);
-      if (!got && got.error().code != std::errc::io_error) return got;
+      if (!got && !base::is_corrupt_or_unreadable(got.error())) return got;
       if (!got) {
         std::fill_n(out + done, piece, '\0');
         unreadable_bytes_ += piece;

@@ -68,6 +68,8 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
     std::function<void()> on_removed;
     /// This member must not serve clients any more (StateWatch).
     std::function<void()> on_diverged;
+    /// A snapshot could not be sent because the database is corrupt. This comes in the thread of the transfer.
+    std::function<void(const base::Error&)> on_corruption;
   };
   /// Call it before start(). A member checks its own directory only with --self-repair=replace, which can act on a finding.
   void guard_against_rollback(Member& member, bool existed);
@@ -119,6 +121,7 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   void guard_origin();
   void send_snapshot(raft::Message message);
   bool may_offer_snapshot(raft::NodeId to);
+  void snapshot_unreadable(raft::NodeId to, const base::Error& error);
   void ask_all(const std::vector<raft::NodeId>& ids, const net::OutgoingRequest& request, base::Duration patience, std::move_only_function<void(PeerAnswers)> then);
 
   const config::Config& config_;
@@ -146,7 +149,7 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   mutable std::mutex mutex_;
   /// The peer URLs of the other members.
   std::map<raft::NodeId, std::vector<std::string>> urls_ ETCDPP_GUARDED_BY(mutex_);
-  /// When a member without room may be offered a snapshot again.
+  /// When a member may be offered a snapshot again, if it lacks room or the last one could not be read.
   std::map<raft::NodeId, base::Instant> next_offers_ ETCDPP_GUARDED_BY(mutex_);
 };
 

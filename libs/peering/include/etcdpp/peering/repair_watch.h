@@ -1,6 +1,5 @@
 #pragma once
 
-#include <atomic>
 #include <condition_variable>
 #include <functional>
 #include <memory>
@@ -24,7 +23,8 @@ class Questions;
 /// It waits until the other voters are a sound majority, and no other member refills. So the reboot of a neighbour
 /// stops nothing, and one bug cannot empty all members. A member that waits does not count as sound.
 ///
-/// Threads: report() from any; the rest in that of the owner. A thread of its own exists only while there is work.
+/// Threads: report() and withdraw_damage() from any; the rest in that of the owner. A thread of its own exists only
+/// while there is work.
 class RepairWatch {
  public:
   struct Ports {
@@ -51,8 +51,12 @@ class RepairWatch {
   /// Tells of damage, or asks for a refill, and returns at once. The error says why no repair will come; a reason that
   /// only the files show goes to the log. The member then runs on. A second finding is ignored while one waits.
   base::Result<> report(repair::Finding finding);
+  /// Withdraws a report of damage, because the files have been verified since. A requested refill stays.
+  void withdraw_damage();
 
  private:
+  /// Ends the pursuit if its finding was withdrawn, and returns whether it was.
+  bool end_if_withdrawn();
   void pursue(const repair::Finding& finding);
   /// Lets a new entry follow the damage, and brings the database up to it. The old log is then not needed.
   void leave_damage_behind();
@@ -62,10 +66,11 @@ class RepairWatch {
   bool rest(base::Duration time);
 
   const Ports ports_;
-  std::atomic<bool> pursuing_{false};
   std::mutex mutex_;
   std::condition_variable woken_;
   bool stopped_ ETCDPP_GUARDED_BY(mutex_) = false;
+  bool pursuing_ ETCDPP_GUARDED_BY(mutex_) = false;
+  bool requested_ ETCDPP_GUARDED_BY(mutex_) = false;
   LowPriorityThreads threads_{"repair"};
 };
 

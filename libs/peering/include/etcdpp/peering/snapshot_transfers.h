@@ -1,7 +1,9 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <memory>
+#include <utility>
 
 #include <etcdpp/member/ports/basics.h>
 #include <etcdpp/member/ports/low_priority_threads.h>
@@ -21,7 +23,11 @@ namespace etcdpp::server {
 /// Threads: begin() from any thread; stop() from the owner. Limit: raft has at most one transfer for each other member.
 class SnapshotTransfers {
  public:
-  SnapshotTransfers(const Basics& basics, const Storage& storage, transport::Transport& transport) : basics_(basics), storage_(storage), transport_(transport) {}
+  /// It runs in the thread of a transfer that has failed because the database is corrupt or unreadable.
+  using OnBadRead = std::function<void(raft::NodeId to, const base::Error&)>;
+
+  SnapshotTransfers(const Basics& basics, const Storage& storage, transport::Transport& transport, OnBadRead on_bad_read)
+      : basics_(basics), storage_(storage), transport_(transport), on_bad_read_(std::move(on_bad_read)) {}
   SnapshotTransfers(const SnapshotTransfers&) = delete;
   SnapshotTransfers& operator=(const SnapshotTransfers&) = delete;
   ~SnapshotTransfers() { stop(); }
@@ -38,6 +44,7 @@ class SnapshotTransfers {
   const Basics basics_;
   const Storage storage_;
   transport::Transport& transport_;
+  const OnBadRead on_bad_read_;
   std::atomic<bool> stopping_{false};
   LowPriorityThreads threads_{"transfer"};
 };

@@ -46,6 +46,8 @@ class Scrubber {
     /// Called at most once for each part in a pass. The finding has been logged.
     std::function<void(Part, const base::Error&)> on_finding;
     std::uint64_t slice_bytes = 1U << 20;
+    /// Called after each pass without a finding. It may be null.
+    std::function<void()> on_clean_pass{};
   };
   struct Numbers {
     /// Since the end of the last pass, also across restarts.
