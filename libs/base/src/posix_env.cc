@@ -247,6 +247,8 @@ class PosixEnv final : public Env {
   Result<std::uint64_t> free_space(const std::string& path) override {
     struct statvfs st;
     if (::statvfs(path.c_str(), &st) != 0) return errno_error(errno, path + ": statvfs");
+    // ramfs, an unlimited tmpfs and many FUSE file systems report no size.
+    if (st.f_blocks == 0) return Env::free_space(path);
     return std::uint64_t{st.f_bavail} * st.f_frsize;
   }
 

@@ -55,6 +55,8 @@ base::Result<> check_access(const BootstrapOptions& o) {
     const auto names = o.env.list(directory);
     if (!names) continue;  // it does not exist yet
     for (const std::string& name : *names) {
+      // A run as root may have left these two. They are replaced, which needs only access to the directory.
+      if (name == "clean-stop" || name == "scrub") continue;
       if (name.ends_with(".wal") || name == "db" || directory == own) ETCDPP_TRY(o.env.check_access(directory + "/" + name));
     }
   }

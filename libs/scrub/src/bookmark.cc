@@ -43,7 +43,9 @@ base::Result<> write_bookmark(base::Env& env, const std::string& data_dir, const
   base::put_le64(bytes.data(), static_cast<std::uint64_t>(bookmark.finished_milliseconds));
   base::put_le64(bytes.data() + 8, bookmark.segment ? *bookmark.segment + 1 : 0);
   bytes += bookmark.place.tree + '\0' + bookmark.place.key;
-  ETCDPP_ASSIGN(const auto file, env.open(bookmark_path(data_dir), base::OpenMode::kCreate));
+  const std::string path = bookmark_path(data_dir);
+  if (!env.check_access(path)) ETCDPP_TRY(env.remove(path));  // a run as root has left it
+  ETCDPP_ASSIGN(const auto file, env.open(path, base::OpenMode::kCreate));
   ETCDPP_TRY(file->write_at(0, bytes));
   return file->truncate(bytes.size());
 }

@@ -7,6 +7,8 @@
 #include <etcdpp/base/no_space.h>
 #include <etcdpp/base/remove_in_pieces.h>
 
+#include "unbegun_segment.h"
+
 namespace etcdpp::wal {
 
 namespace {
@@ -31,14 +33,19 @@ base::Result<> fill_with_zeros(base::File& file, std::uint64_t size) {
   return {};
 }
 
+bool is_blank_segment(base::Env& env, const std::string& path, std::uint64_t segment_size) {
+  const auto file = env.open(path, base::OpenMode::kReadWrite);
+  return file && (*file)->size().value_or(0) == segment_size && only_zeros_behind(**file, 0).value_or(false);
+}
+
 }  // namespace
 
 Preallocator::Preallocator(base::Env& env, std::string directory, std::uint64_t segment_size)
     : env_(env), directory_(std::move(directory)), segment_size_(segment_size) {}
 
 Preallocator::~Preallocator() {
-  // This is only for tidiness: whoever creates the next file truncates an old one.
-  if (!ready_) return;
+  // On a disk that is nearly full, the file stays for the next start, which might not get its blocks back.
+  if (!ready_ || env_.free_space(directory_).value_or(0) < segment_size_) return;
   ready_->file.reset();
   static_cast<void>(base::remove_in_pieces(env_, ready_->path));
 }
@@ -155,6 +162,7 @@ base::Result<Preallocator::Prepared> Preallocator::take() {
 }
 
 base::Result<Preallocator::Prepared> Preallocator::make() {
+  if (count_ == 0 && env_.exists(directory_ + "/1.tmp") && !env_.exists(directory_ + "/0.tmp")) count_ = 1;
   const std::string path = directory_ + "/" + std::to_string(count_ % 2) + ".tmp";
   auto prepared = make_at(path);
   const auto had_no_space = [&prepared] { return !prepared && base::is_no_space(prepared.error()); };
@@ -169,8 +177,9 @@ base::Result<Preallocator::Prepared> Preallocator::make() {
 
 base::Result<Preallocator::Prepared> Preallocator::make_at(const std::string& path) {
   Prepared prepared{path, nullptr};
-  // The file is truncated, because a crash may have left old data in a file with this name.
-  ETCDPP_ASSIGN(prepared.file, env_.open(path, base::OpenMode::kCreateTruncate, 0600));
+  // The file of an earlier process keeps its blocks, unless a crash has left data in it or it belongs to another user.
+  if (env_.exists(path) && !is_blank_segment(env_, path, segment_size_)) ETCDPP_TRY(env_.remove(path));
+  ETCDPP_ASSIGN(prepared.file, env_.open(path, base::OpenMode::kCreate, 0600));
   ETCDPP_TRY(prepared.file->lock(false));
   ETCDPP_TRY(prepared.file->allocate(segment_size_));
   if (write_zeros_) ETCDPP_TRY(fill_with_zeros(*prepared.file, segment_size_));

@@ -14,6 +14,8 @@ namespace {
 
 constexpr std::uint64_t kSector = 512;
 
+}  // namespace
+
 base::Result<bool> only_zeros_behind(base::File& file, std::uint64_t offset) {
   ETCDPP_ASSIGN(const std::uint64_t size, file.size());
   FileWindow window;
@@ -28,8 +30,6 @@ base::Result<bool> only_zeros_behind(base::File& file, std::uint64_t offset) {
   }
   return true;
 }
-
-}  // namespace
 
 base::Result<bool> is_unbegun(base::Env& env, const std::string& path) {
   std::vector<OpenSegment> segments(1);

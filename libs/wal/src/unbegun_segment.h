@@ -8,6 +8,9 @@
 
 namespace etcdpp::wal {
 
+/// Whether the file has only zeros from `offset` on.
+base::Result<bool> only_zeros_behind(base::File& file, std::uint64_t offset);
+
 /// Whether the last segment was never begun. It is empty, has only preallocated zeros, or ends before its metadata is
 /// complete. A power loss leaves such a segment, and so does a copy to a full disk. The log then ends with the previous
 /// segment. A damaged segment with data after its beginning does not count.

@@ -88,7 +88,8 @@ base::Result<Wal::Opened> Wal::open_once(base::Env& env, const std::string& dire
   // Nothing after the end may ever be read as records, so it is replaced by zeros.
   const std::uint64_t end = reader.last_valid_offset();
   ETCDPP_ASSIGN(const std::uint64_t size, tail.size());
-  ETCDPP_TRY(tail.truncate(end));
+  // Blocks that are zero already stay allocated, because a full disk may not give them back.
+  if (!only_zeros_behind(tail, end).value_or(false)) ETCDPP_TRY(tail.truncate(end));
   if (const auto allocated = tail.allocate(size); !allocated && !(options.outlasts_full_disk && base::is_no_space(allocated.error()))) return allocated.error();
   // What was read may have been in memory only, and raft relies on it from now on.
   if (!options.unsafe_no_fsync) ETCDPP_TRY(tail.sync_data());
