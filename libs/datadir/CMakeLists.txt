@@ -4,7 +4,7 @@ etcdpp_add_library(datadir
     src/misplaced_data.cc src/old_etcd.cc src/takeover.cc src/v2_store.cc
     src/root_request.cc
     src/kept_promises.cc src/repair_advice.cc src/repair_steps.cc src/self_repair.cc
-    src/retired_files.cc
+    src/retired_files.cc src/restored_files.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::wal etcdpp::bolt etcdpp::backend etcdpp::mvcc etcdpp::exchange
     etcdpp::repair etcdpp::state etcdpp::messages
   PRIVATE_DEPS fmt::fmt)

@@ -1,6 +1,6 @@
 etcdpp_add_library(repair
   SOURCES src/decision.cc src/errc.cc src/examine.cc src/promises.cc src/promises_codec.cc src/set_aside.cc
-    src/known_loss.cc
+    src/known_loss.cc src/restore_in_place.cc
   DEPS etcdpp::base etcdpp::raft etcdpp::wal
   PRIVATE_DEPS etcdpp::backend $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 

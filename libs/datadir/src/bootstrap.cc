@@ -25,6 +25,7 @@
 #include "kept_promises.h"
 #include "lone_survivor.h"
 #include "repair_steps.h"
+#include "restored_files.h"
 #include "takeover.h"
 
 namespace etcdpp::server {
@@ -223,7 +224,7 @@ base::Result<> check_refill(const BootstrapOptions& o, const repair::Promises& p
   return check_owner(o, membership, promises.member_id);
 }
 
-base::Result<Bootstrapped> restart(const BootstrapOptions& o) {
+base::Result<Bootstrapped> restart(const BootstrapOptions& o, bool restored) {
   Bootstrapped boot;
   const std::string wal_dir = o.config.effective_wal_dir();
   ETCDPP_ASSIGN(const wal::Metadata metadata, wal::read_metadata(o.env, wal_dir));
@@ -255,7 +256,7 @@ base::Result<Bootstrapped> restart(const BootstrapOptions& o) {
   ETCDPP_ASSIGN(wal::Wal::Opened opened, wal::Wal::open(o.env, wal_dir, start, open, o.wal));
   boot.log = std::move(opened.wal);
   if (opened.read.restarted_from) start = *opened.read.restarted_from;
-  ETCDPP_TRY(check_hard_state(o, promises, *boot.log, opened.read.hard_state));
+  ETCDPP_TRY(check_hard_state(o, promises, restored, *boot.log, opened.read.hard_state));
   if (start.index == 0 && consistent_index == 0 && opened.read.hard_state.empty() && !promises.floor) return begin_again(o, metadata, promises, std::move(boot));
   if (found.replays || applied.backend->opened().created) ETCDPP_TRY(check_replay(o, *applied.backend, opened.read.entries));
   if (applied.membership.removed(boot.member_id))
@@ -300,8 +301,9 @@ base::Result<Bootstrapped> bootstrap(const BootstrapOptions& options) {
   ETCDPP_TRY(check_access(options));
   // An etcd that has failed at the fence leaves an empty database, which would block a repair.
   if (repair::KnownLoss(env, data_dir, options.config.wal_dir).is_fenced()) ETCDPP_TRY(remove_empty_etcd_database(takeover_options(options)));
+  ETCDPP_ASSIGN(const bool restored, adopt_restored_files(options));
   ETCDPP_ASSIGN(const auto file, repair::PromiseFile::open(env, data_dir));
-  ETCDPP_TRY(check_known_loss(options, file->promises()));
+  if (!restored) ETCDPP_TRY(check_known_loss(options, file->promises()));
   if (const auto& stored = file->promises(); stored && stored->underway) {
     ETCDPP_TRY(env.make_directories(options.config.snap_dir()));
     ETCDPP_TRY(finish_repair(options, database_options(state_options(options, stored->cluster_id, stored->member_id)), *file));
@@ -318,7 +320,7 @@ base::Result<Bootstrapped> bootstrap(const BootstrapOptions& options) {
   ETCDPP_TRY(env.sync_directory(base::parent_directory(data_dir)));
   ETCDPP_TRY(env.sync_directory(data_dir));
   ETCDPP_TRY(env.sync_directory(options.config.member_dir()));
-  return is_new ? begin_new(options, std::move(boot)) : restart(options);
+  return is_new ? begin_new(options, std::move(boot)) : restart(options, restored);
 }
 
 }  // namespace etcdpp::server

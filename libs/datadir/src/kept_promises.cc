@@ -70,10 +70,10 @@ base::Result<> check_segment(const BootstrapOptions& options, const repair::Prom
                          fmt::format("segment {:x}", promises.segment));
 }
 
-base::Result<> check_hard_state(const BootstrapOptions& options, const repair::Promises& promises, wal::Wal& log,
-                                raft::HardState& state) {
+base::Result<> check_hard_state(const BootstrapOptions& options, const repair::Promises& promises, bool restored,
+                                wal::Wal& log, raft::HardState& state) {
   if (!promises.exceed(state)) return {};
-  if (!accepts_losses(options.config))
+  if (!restored && !accepts_losses(options.config))
     return behind_promises(options.config, fmt::format("term {} and vote {:x}", state.term, state.vote),
                            fmt::format("term {} and vote {:x}", promises.term, promises.vote));
   if (state.empty()) return {};  // the member begins again with its first entries

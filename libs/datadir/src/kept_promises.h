@@ -21,9 +21,10 @@ base::Result<repair::Promises> promises_of(const BootstrapOptions& options, cons
 
 /// Refuses a log that has lost its newest segment. Call it before the log is opened, which may begin a segment.
 base::Result<> check_segment(const BootstrapOptions& options, const repair::Promises& promises);
-/// Refuses a log that has lost a term or a vote. If the operator has accepted losses, the log gets both again.
-base::Result<> check_hard_state(const BootstrapOptions& options, const repair::Promises& promises, wal::Wal& log,
-                                raft::HardState& state);
+/// Refuses a log that has lost a term or a vote. If the operator has accepted losses or has `restored` the files,
+/// the log gets both again.
+base::Result<> check_hard_state(const BootstrapOptions& options, const repair::Promises& promises, bool restored,
+                                wal::Wal& log, raft::HardState& state);
 
 /// Brings the promises up to the log of `boot`, and writes them to Bootstrapped::promises.
 base::Result<> record_promises(const BootstrapOptions& options, repair::Promises promises, Bootstrapped& boot);

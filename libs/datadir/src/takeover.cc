@@ -18,6 +18,7 @@
 #include <etcdpp/exchange/advice.h>
 #include <etcdpp/exchange/errc.h>
 #include <etcdpp/exchange/import.h>
+#include <etcdpp/repair/known_loss.h>
 #include <etcdpp/repair/promises.h>
 #include <etcdpp/state/apply/applier.h>
 #include <etcdpp/state/entry/entry_decoder.h>
@@ -288,8 +289,9 @@ base::Result<> take_over_etcd(const TakeoverOptions& o, const wal::Metadata& met
   {
     ETCDPP_ASSIGN(const auto lock, lock_log(o, from));
     ETCDPP_TRY(remove_empty_etcd_database(o));
-    // etcd may have made promises that the file does not know.
-    if (o.env.exists(from)) ETCDPP_TRY(repair::retire_promises(o.env, database.data_dir));
+    // etcd may have made promises that the file does not know, unless a fence has kept it out.
+    const bool fenced = repair::KnownLoss(o.env, database.data_dir, o.config.wal_dir).is_fenced();
+    if (o.env.exists(from) && !fenced) ETCDPP_TRY(repair::retire_promises(o.env, database.data_dir));
   }
   ETCDPP_ASSIGN(const Takeover plan, examine_takeover(o, metadata, database));
   if (!plan.import) return {};

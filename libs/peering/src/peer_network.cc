@@ -250,6 +250,7 @@ void PeerNetwork::ask_others(const net::OutgoingRequest& request, base::Duration
 
 void PeerNetwork::send(std::vector<raft::Message> messages) {
   if (!transport_) return;
+  if (admits_) std::erase_if(messages, [this](const raft::Message& message) { return !admits_(message); });
   origin_guard_->hold_back_campaign(messages);
   const auto ordinary = std::ranges::stable_partition(messages, [](const raft::Message& message) { return message.type != raft::MessageType::kSnap; });
   for (raft::Message& message : ordinary) send_snapshot(std::move(message));
@@ -323,6 +324,7 @@ void PeerNetwork::versions(std::vector<raft::NodeId> members, Done<MemberVersion
 
 base::Result<> PeerNetwork::receive(raft::Message message) {
   if (message.term > member_->state().term + kLargestTermJump) return base::Error(transport::Errc::kMalformed);
+  if (admits_ && !admits_(message)) return {};
   if (rollback_guard_ && !rollback_guard_->admit(message)) return {};
   if (!member_->receive(origin_guard_->admit(std::move(message)))) return base::Error(transport::Errc::kOverloaded);
   return {};
@@ -339,6 +341,7 @@ void PeerNetwork::removed_from_cluster() {
 void PeerNetwork::snapshot_sent(raft::NodeId to, raft::Index index, bool taken) { member_->snapshot_sent(to, taken, index); }
 
 base::Result<std::unique_ptr<transport::IncomingSnapshot>> PeerNetwork::begin_snapshot(raft::Message message, transport::DatabaseForm form) {
+  if (admits_ && !admits_(message)) return base::Error(transport::Errc::kOverloaded);
   if (rollback_guard_ && !rollback_guard_->is_open()) return base::Error(transport::Errc::kOverloaded);
   ETCDPP_TRY(origin_guard_->admit_snapshot(message.from, message.snapshot->metadata.index));
   if (member_->wal_loop().room() == Room::kNone) return base::Error(Errc::kDiskFull);

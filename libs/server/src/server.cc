@@ -51,6 +51,7 @@
 #include <etcdpp/peering/peer_network.h>
 #include <etcdpp/peering/repair_watch.h>
 #include <etcdpp/peering/replacements.h>
+#include <etcdpp/peering/restore_guard.h>
 #include <etcdpp/peering/sound_member.h>
 #include <etcdpp/state/divergence.h>
 #include <etcdpp/state/errc.h>
@@ -141,6 +142,7 @@ class Server::Running {
   base::Result<> open_member(Options& options, bool is_new);
   /// Opens the member. If its files are damaged, it repairs them first. If it needs a new id, it stays null.
   base::Result<> open_or_repair(const Options& options, const Member::Options& member);
+  base::Result<> guard_restore(const Options& options);
   void add_services(std::uint64_t seed);
   /// Adds what finds damage, rollbacks and differences, and what acts on them.
   void add_repairs(base::Env& env, bool existed);
@@ -172,6 +174,7 @@ class Server::Running {
   std::unique_ptr<PeerNetwork> network_;  // null if the members exchange their messages in memory
   std::unique_ptr<Member> member_;
   std::optional<RepairWatch> repairs_;
+  std::optional<RestoreGuard> restore_guard_;  // empty unless the member was restored in place
   std::unique_ptr<MemberChanges> changes_;
   ReaderPool readers_;
   std::unique_ptr<KeyHasher> hasher_;
@@ -260,6 +263,7 @@ base::Result<> Server::Running::start(Options options) {
   if (config_.feature_gates.initial_corrupt_check && existed && network_ && !member_->state().refilling) ETCDPP_TRY(compare_with_others(*member_, tls_.peers));
   repairs_.emplace(RepairWatch::Ports{*member_, env, tls_.peers, restart_in_order(options), [this] { return network_ ? network_->most_received_bytes() : 0; }});
   if (network_) repairs_->add_endpoint(network_->http());
+  ETCDPP_TRY(guard_restore(options));
   add_services(seed);
   add_repairs(env, existed);
   add_archive(env, std::move(archive));
@@ -395,6 +399,15 @@ base::Result<> Server::Running::open_or_repair(const Options& options, const Mem
     ETCDPP_TRY(follow(std::move(plan)));
   }
   return {};
+}
+
+base::Result<> Server::Running::guard_restore(const Options& options) {
+  // Only restored files open with a known loss that no floor covers.
+  const repair::KnownLoss loss(options.env, config_.effective_data_dir(), config_.wal_dir);
+  if (auto checked = loss.check(member_->state().refilling); checked || !network_) return checked;
+  restore_guard_.emplace(RestoreGuard::Ports{*member_, loss, tls_.peers, restart_in_order(options)});
+  network_->filter_messages([this](const raft::Message& message) { return restore_guard_->admits(message); });
+  return restore_guard_->start();
 }
 
 void Server::Running::report_damage(scrub::Part part, const base::Error& damage) {
@@ -533,6 +546,7 @@ void Server::Running::stop() {
   logger_.info("closing etcd server", {{"name", config_.name}, {"data-dir", config_.effective_data_dir()}});
   if (scrub_) scrub_->stop();
   if (repairs_) repairs_->stop();
+  if (restore_guard_) restore_guard_->stop();
   hand_over();
   std::vector<std::unique_ptr<net::Listener>> listeners;
   {

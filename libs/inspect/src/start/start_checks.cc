@@ -11,7 +11,9 @@
 #include <etcdpp/base/storage_fault.h>
 #include <etcdpp/exchange/import.h>
 #include <etcdpp/inspect/database/files.h>
+#include <etcdpp/repair/known_loss.h>
 #include <etcdpp/repair/promises.h>
+#include <etcdpp/repair/restore_in_place.h>
 #include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/remains.h>
 #include <etcdpp/wal/wal.h>
@@ -121,6 +123,18 @@ Objected object_to_log(base::Env& env, const MemberFiles& files, const database:
 
 bool start_reads_database(base::Env& env, const std::string& file) {
   return (is_of_etcdpp(file) ? read_as_backend(env, file) : read_as_takeover(env, file)).has_value();
+}
+
+bool is_restored_in_place(base::Env& env, const MemberFiles& files) {
+  const auto old = repair::read_promises(env, files.data_dir).value_or(std::nullopt);
+  if (!old || files.log_directory.empty()) return false;
+  const std::string of_etcd = wal::snap_directory(files.data_dir) + "/db";
+  const std::string file = env.exists(of_etcd) ? of_etcd : files.database;
+  const auto state = database::position_of_file(env, file);
+  if (!state || state->term != repair::kRestoreTerm) return false;
+  const auto restore = repair::find_fresh_restore(env, files.data_dir, files.log_directory, state->consistent_index);
+  if (!restore || !start_reads_database(env, file)) return false;
+  return old->exceed(restore->state) || old->floor || repair::KnownLoss(env, files.data_dir, files.log_directory).any();
 }
 
 Objected find_objection(base::Env& env, const MemberFiles& files) {

@@ -16,6 +16,9 @@ namespace etcdpp::inspect {
 /// Whether a start would read this database without an error.
 bool start_reads_database(base::Env& env, const std::string& file);
 
+/// Whether restored files lie beside the promises of an earlier member, which a start accepts.
+bool is_restored_in_place(base::Env& env, const MemberFiles& files);
+
 /// Why a start would not go on with a database that it can read.
 struct Objection {
   enum class About : std::uint8_t {

@@ -93,6 +93,11 @@ class StartJudge {
       remark(promises.error().message());
       return fail_with(Found::kRolledBack);
     }
+    if (is_restored_in_place(env_, files_)) {
+      verdict_.start = Start::kGoesOn;
+      remark("the files were restored in place; the member votes only with members of the same restore");
+      return {};
+    }
     if (const auto checked = known_loss().check(*promises && (*promises)->floor); !checked) {
       remark(checked.error().message());
       return fail_with(Found::kLogRefused);

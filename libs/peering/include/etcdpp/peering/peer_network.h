@@ -73,6 +73,8 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   };
   /// Call it before start(). A member checks its own directory only with --self-repair=replace, which can act on a finding.
   void guard_against_rollback(Member& member, bool existed);
+  /// Drops the raft messages, in both directions, for which `admits` is false. It runs in any thread. Call this before start().
+  void filter_messages(std::function<bool(const raft::Message&)> admits) { admits_ = std::move(admits); }
   /// Begins to talk. The events come in the thread of this network.
   void start(Member& member, const KeyHasher& hasher, Events events);
   void stop();
@@ -136,6 +138,7 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   // These do not change between start() and stop().
   Member* member_ = nullptr;
   Events events_;
+  std::function<bool(const raft::Message&)> admits_;
   std::optional<transport::Transport> transport_;
   std::optional<OriginGuard> origin_guard_;
   std::optional<RollbackGuard> rollback_guard_;
