@@ -69,7 +69,7 @@ def crc32c(crc, data):
 
 
 def segment(directory):
-    return next((directory / "member/wal").glob("*.wal"), None)
+    return next((directory / "member/wal").glob("0*.wal"), None)
 
 
 def records(directory):

@@ -32,4 +32,4 @@ class RepairedDatabase(AnyRepair):
 
 class RepairedLog(AnyRepair):
     def harm(self):
-        spoil(self.victim.directory.glob("member/wal/*.wal"))
+        spoil(self.victim.directory.glob("member/wal/0*.wal"))

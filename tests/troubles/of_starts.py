@@ -85,7 +85,7 @@ class DamagedLog(AnyLoss):
     cause = "(?i)damaged|checksum|crc"
 
     def harm(self):
-        spoil(self.victim.directory.glob("member/wal/*.wal"))
+        spoil(self.victim.directory.glob("member/wal/0*.wal"))
 
 
 class EmptiedDirectory(AnyLoss):

@@ -164,7 +164,7 @@ def rolled_back(members, flags):
     wait_until("the leader changes", lambda: change_leader(members, "m2", "m3"))
     members.restart("m1", flags | PATIENT)
     comes_back(members, "m1", old)
-    check("the old files are kept", glob.glob(f"{directory}/member/damaged-*/member/wal/*.wal"))
+    check("the old files are kept", glob.glob(f"{directory}/member/damaged-*/member/wal/0*.wal"))
 
 
 def change_leader(members, one, other):
@@ -222,7 +222,7 @@ def restored(members, flags):
     )
     check(
         "its files stay in place",
-        glob.glob(f"{member.directory}/member/wal/*.wal") and ASKS not in member.log(),
+        glob.glob(f"{member.directory}/member/wal/0*.wal") and ASKS not in member.log(),
         member.log(),
     )
     wait_until("it keeps its id", lambda: listed(members).get("m2", {}).get("ID") == old)

@@ -90,12 +90,12 @@ def main():
                 metric(member, "etcdpp_scrub_passes_total") > 0 < metric(member, "etcdpp_scrub_read_bytes_total"),
             )
         finds_and_repairs(members, "m1", "member/etcdpp/data.lmdb")
-        finds_and_repairs(members, "m2", "member/wal/*.wal")
+        finds_and_repairs(members, "m2", "member/wal/0*.wal")
     with Members(CTL, SERVER, count=1, flags={"--scrub-interval": "200ms", "--self-repair": "off"}) as members:
         member = members.all["m1"]
         put(members, "key", "a lonely value")
         put(members, "after", "it")
-        check("the value is in the log", spoil(glob.glob(f"{member.directory}/member/wal/*.wal"), b"a lonely value"))
+        check("the value is in the log", spoil(glob.glob(f"{member.directory}/member/wal/0*.wal"), b"a lonely value"))
         wait_until(
             "without repairs, the metric shows it",
             lambda: metric(member, "etcdpp_scrub_damaged") == 1,

@@ -211,7 +211,7 @@ def bitnami(work, tls):
     for said in ("is a data directory of etcd now", "Nothing to do"):
         check(f"bitnami: {said}", said in m.run("etcdppctl", "migrate", "--to-etcd", m.data, "--if-needed"))
     # A takeover is refused while etcd has its log locked.
-    with open(max(glob.glob(m.data + "/member/wal/*.wal")), "r+b") as segment:
+    with open(max(glob.glob(m.data + "/member/wal/0*.wal")), "r+b") as segment:
         fcntl.lockf(segment, fcntl.LOCK_EX)
         check_equal("bitnami: a refused takeover", m.launch({}, variables).wait(120), 1)
     check("bitnami: the refusal says why", "cannot be taken over" in m.log(), m.log())

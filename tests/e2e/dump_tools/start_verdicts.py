@@ -38,7 +38,7 @@ def run(program, *arguments):
 
 
 def segment(directory):
-    return sorted(directory.glob("member/wal/*.wal"))[-1]
+    return sorted(directory.glob("member/wal/0*.wal"))[-1]
 
 
 def copy(source, target):

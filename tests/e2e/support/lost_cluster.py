@@ -126,7 +126,7 @@ def serve_alone(what, told, acknowledged, server=SERVER):
 
 
 def log_of(directory):
-    return sorted(glob.glob(f"{directory}/member/wal/*.wal"))[-1]
+    return sorted(glob.glob(f"{directory}/member/wal/0*.wal"))[-1]
 
 
 def cut_log(directory, part):
