@@ -42,16 +42,28 @@ base::Result<> read_list(const std::string& key, const YamlValue& node, std::vec
   return {};
 }
 
+/// Whether the value is read like the argument of the flag. Only our own keys allow that, and only where etcd's rules
+/// for the file give the value no meaning. A truth value is not a path, so `audit-log: false` remains an error.
+bool has_flag_syntax(const YamlValue& node, const Flag& flag, const Field& field) {
+  if (!flag.is_extension() || node.kind == Kind::kList || node.kind == Kind::kMap) return false;
+  if (node.kind == Kind::kBoolean) return flag.name == "self-repair";
+  if (node.kind == Kind::kInteger) return std::holds_alternative<bool*>(field) || std::holds_alternative<std::string*>(field);
+  // An empty variable in a template must not turn the encryption off.
+  if (node.written.empty()) return false;
+  return node.kind != Kind::kText || !std::holds_alternative<std::string*>(field);
+}
+
 /// Reads the value of a flag from `key`. Only durations and lists differ from the command line.
 base::Result<> read_value(const std::string& key, const YamlValue& node, const Flag& flag, Config& config) {
   if (node.kind == Kind::kNull) return {};
   const Field field = flag.field(config);
-  if (const auto* list = std::get_if<std::vector<std::string>*>(&field)) return read_list(key, node, **list);
-  // In YAML, 3.5 is a number.
-  if (key == "hold-cluster-version" && node.kind == Kind::kFraction) {
-    config.hold_cluster_version = node.written;
+  if (has_flag_syntax(node, flag, field)) {
+    if (const auto reason = set_flag(flag, config, node.written)) {
+      return refuse_file(key + ": invalid value " + base::go_quote(node.written) + ": " + *reason + "; write it as for --" + key);
+    }
     return {};
   }
+  if (const auto* list = std::get_if<std::vector<std::string>*>(&field)) return read_list(key, node, **list);
   const std::string& text = node.value;
   if (const auto* duration = std::get_if<base::Duration*>(&field)) {
     std::int64_t nanoseconds = 0;
@@ -224,12 +236,23 @@ void find_unread_keys(const YamlValue& map, const std::string& section, std::vec
   }
 }
 
+/// Nobody who writes `wal-archive-interval: 60` wants 60 ns, and a bucket charges for each request.
+void read_small_interval_as_seconds(const YamlValue& root, Config& config, std::vector<IdleSetting>& idle) {
+  const auto nodes = root.find("wal-archive-interval");
+  base::Duration& interval = config.wal_archive_interval;
+  if (nodes.empty() || nodes.back()->kind != Kind::kInteger || interval <= base::Duration::zero() || interval >= milliseconds(1)) return;
+  idle.push_back({"wal-archive-interval", "as nanoseconds it would be less than a millisecond; write " + nodes.back()->value + "s",
+                  "a number without a unit is read as seconds"});
+  interval = std::chrono::seconds(interval.count());
+}
+
 }  // namespace
 
 base::Result<> read_config_file(std::string_view text, Config& config, std::vector<OldSetting>& old, std::set<std::string>& given,
                                 std::vector<IdleSetting>& idle) {
   ETCDPP_ASSIGN(const YamlValue::Pointer root, parse_yaml(text));
   ETCDPP_TRY(read_document(*root, config));
+  read_small_interval_as_seconds(*root, config, idle);
   read_old_keys(*root, old);
   find_unread_keys(*root, "", idle);
   for (const Flag& flag : flag_table()) {

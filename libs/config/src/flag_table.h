@@ -32,6 +32,9 @@ struct Flag {
   std::string_view help;
   /// The only accepted words, separated by spaces. If it is empty, any text is accepted.
   std::string_view choices = {};
+
+  /// Whether only etcdpp has this flag.
+  bool is_extension() const { return help.ends_with("(Not a flag of etcd.)"); }
 };
 
 /// All flags except --config-file, --version and --help, in the order of --help.

@@ -78,7 +78,7 @@ class Parser {
 
   void warn_of_idle_settings() {
     for (const IdleSetting& idle : idle_) {
-      log(LogLevel::kWarn, "a setting has no effect", {{"setting", idle.name}, {"reason", idle.reason}});
+      log(LogLevel::kWarn, idle.message, {{"setting", idle.name}, {"reason", idle.reason}});
     }
   }
 

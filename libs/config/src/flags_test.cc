@@ -374,5 +374,40 @@ TEST_CASE("file: YAML and JSON, with integers for durations, flags and environme
   CHECK(refusal(parse_file(std::string((1 << 20) + 1, '#'))).find("larger than 1 MiB") != std::string::npos);
 }
 
+TEST_CASE("flags: our own keys in the file take the syntax of their flags") {
+  const std::pair<std::string, std::string> settings[] = {
+      {"wal-archive-interval", "1m30s"}, {"wal-archive-interval", "500us"}, {"wal-archive-retention", "0"}, {"wal-archive-recipients", "a,b"},
+      {"self-repair", "off"}, {"self-repair-interval", "1.5h"}, {"scrub-interval", "0"}, {"scrub-interval", "12h"},
+      {"grpc-gateway-cert-auth", "0"}, {"force-truncate-wal", "t"}, {"force-skip-entry", "7"}, {"hold-cluster-version", "3.6"}};
+  for (const auto& [key, value] : settings) {
+    const Flag& flag = *find_flag(key);
+    Config expected;
+    REQUIRE_FALSE(set_flag(flag, expected, value));
+    for (const std::string& line : {key + ": " + value, key + ": '" + value + "'"}) {
+      CAPTURE(line);
+      const CommandLine read = parse_file("wal-archive: a\n" + line);
+      CHECK(read.run);
+      CHECK(flag_text(flag, read.config) == flag_text(flag, expected));
+    }
+  }
+  for (const std::string line : {"scrub-interval: 1.5", "scrub-interval: daily", "audit-log: false", "self-repair: yes", "wal-archive-recipients: ''"}) {
+    CHECK(refusal(parse_file(line)).contains(line.substr(0, line.find(':'))));
+  }
+}
+
+TEST_CASE("flags: a bare archive interval is in nanoseconds, or in seconds if that is less than a millisecond") {
+  using namespace std::chrono_literals;
+  const auto check = [](const std::string& value, base::Duration expected, bool warns) {
+    const CommandLine line = parse_file("wal-archive: a\nwal-archive-interval: " + value);
+    CHECK(line.config.wal_archive_interval.count() == expected.count());
+    CHECK(has_line(line, base::LogLevel::kWarn, "a number without a unit is read as seconds") == warns);
+  };
+  check("0", 0s, false);
+  check("60", 60s, true);
+  check("999999", 999999s, true);
+  check("1000000", 1ms, false);
+  check("5000000000", 5s, false);
+}
+
 }  // namespace
 }  // namespace etcdpp::config

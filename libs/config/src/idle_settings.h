@@ -12,6 +12,7 @@ namespace etcdpp::config {
 struct IdleSetting {
   std::string name;  ///< a flag with its dashes, a variable, or a key of the configuration file
   std::string reason;
+  std::string message = "a setting has no effect";
 };
 
 /// The flags and feature gates of `config` that have no effect. `given` are the names of the flags that the operator
