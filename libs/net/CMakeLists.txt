@@ -88,6 +88,7 @@ etcdpp_add_library(net
     src/dial/connect_fault.cc
     src/tls/own_certificate.cc
     src/library_versions.cc
+    src/http1/proxy_tunnel.cc
   DEPS etcdpp::base
   PRIVATE_DEPS etcdpp::keys PkgConfig::nghttp2 OpenSSL::SSL OpenSSL::Crypto ZLIB::ZLIB resolv)
 if(ETCDPP_HAVE_NGHTTP2_RESET_RATE)

@@ -8,6 +8,7 @@
 #include "client_connection.h"
 #include "dial/dial.h"
 #include "dial/outgoing_handshake.h"
+#include "proxy_tunnel.h"
 #include "server_url.h"
 #include "tls/tls_state.h"
 
@@ -45,6 +46,7 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
       state_.io.arm(*this, state_.io.now());
       return;
     }
+    if (server_.secure && server_.socket_path.empty()) proxy_ = https_proxy_of(state_.io);
     write_head(request);
     if (!request.body.empty()) body_.emplace_back(base::SharedBytes(request.body));
     std::ranges::move(request.shared, std::back_inserter(body_));
@@ -61,6 +63,7 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
 
   ~Call() override {
     if (dial_ != nullptr) dial_->give_up();
+    if (tunnel_ != nullptr) tunnel_->give_up();
     if (handshake_ != nullptr) handshake_->give_up();
     if (connection_ != nullptr) connection_->close();
   }
@@ -88,7 +91,10 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
 
  private:
   /// One address may serve both schemes.
-  std::string pool_address() const { return server_.secure ? "tls " + server_.address : server_.address; }
+  std::string pool_address() const {
+    if (proxy_) return "tunnel " + proxy_->host + " " + std::to_string(proxy_->port) + " " + server_.address;
+    return server_.secure ? "tls " + server_.address : server_.address;
+  }
 
   void write_head(const OutgoingRequest& request) {
     head_ = request.method + " " + request.target + " HTTP/1.1\r\n";
@@ -109,11 +115,23 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
     const auto done = [this](std::unique_ptr<ByteStream> stream, const std::string& why) {
       const ConnectFault fault = std::exchange(dial_, nullptr)->fault();
       if (!stream) return fail(fault, why);
+      if (proxy_) return open_tunnel(std::move(stream));
       if (server_.secure) return shake_hands(std::move(stream));
       use(*new ClientConnection(state_.io, state_.pool, pool_address(), std::move(stream), kIdleTime));
     };
-    dial_ = server_.socket_path.empty() ? &Dial::start(state_.io, server_.host, server_.port, timeouts_.connect, done, state_.source_address)
+    const std::string& host = proxy_ ? proxy_->host : server_.host;
+    const std::uint16_t port = proxy_ ? proxy_->port : server_.port;
+    dial_ = server_.socket_path.empty() ? &Dial::start(state_.io, host, port, timeouts_.connect, done, state_.source_address)
                                         : &Dial::start(state_.io, server_.socket_path, timeouts_.connect, done);
+  }
+
+  void open_tunnel(std::unique_ptr<ByteStream> socket) {
+    const auto done = [this](std::unique_ptr<ByteStream> stream, const std::string& why) {
+      tunnel_ = nullptr;
+      if (!stream) return fail(ConnectFault::kOther, why);
+      shake_hands(std::move(stream));
+    };
+    tunnel_ = &ProxyTunnel::start(state_.io, std::move(socket), *proxy_, server_.address, done);
   }
 
   void shake_hands(std::unique_ptr<ByteStream> socket) {
@@ -181,12 +199,14 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
   const bool is_head_;
   const bool streamed_;
   ServerUrl server_;
+  std::optional<HttpsProxy> proxy_;
   std::string head_;
   std::vector<SharedPiece> body_;
   SendQueue waiting_;               // what is streamed before there is a connection
   std::string failure_;             // what is wrong with the arguments
   ConnectFault fault_ = ConnectFault::kOther;
   Dial* dial_ = nullptr;
+  ProxyTunnel* tunnel_ = nullptr;
   OutgoingHandshake* handshake_ = nullptr;
   ClientConnection* connection_ = nullptr;
   bool paused_ = false;
