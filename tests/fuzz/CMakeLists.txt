@@ -25,12 +25,13 @@ if(TARGET fuzz_readable)
   target_include_directories(fuzz_readable PRIVATE "${CMAKE_SOURCE_DIR}/libs/console/src")
 endif()
 etcdpp_add_fuzz_target(packed_streams SOURCE packed_streams.cc LIBRARIES base packing SEEDS tests/fuzz/packed_streams SECONDS 1 MAX_SIZE 512)
-etcdpp_add_fuzz_target(s3_texts SOURCE s3_texts.cc LIBRARIES base packing DEPS PkgConfig::expat SEEDS tests/fuzz/s3_texts SECONDS 1 MAX_SIZE 1024)
+etcdpp_add_fuzz_target(s3_texts SOURCE s3_texts.cc LIBRARIES base packing DEPS PkgConfig::expat nlohmann_json::nlohmann_json SEEDS tests/fuzz/s3_texts SECONDS 1 MAX_SIZE 1024)
 # The parsers need nothing of the network.
 if(TARGET fuzz_s3_texts)
   set(objects "${CMAKE_SOURCE_DIR}/libs/objects")
   target_sources(fuzz_s3_texts PRIVATE "${objects}/src/errc.cc"
-    "${objects}/src/s3/addresses.cc" "${objects}/src/s3/answers.cc" "${objects}/src/s3/profile.cc" "${objects}/src/s3/xml.cc")
+    "${objects}/src/s3/addresses.cc" "${objects}/src/s3/answers.cc" "${objects}/src/s3/profile.cc" "${objects}/src/s3/xml.cc"
+    "${objects}/src/s3/credential_json.cc" "${objects}/src/s3/proxy.cc" "${objects}/src/s3/text.cc")
   target_include_directories(fuzz_s3_texts PRIVATE "${objects}/include" "${objects}/src")
   set_target_properties(fuzz_s3_texts PROPERTIES UNITY_BUILD ON)
 endif()

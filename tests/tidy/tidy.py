@@ -76,7 +76,7 @@ FOREIGN = {
                  ("libs/proto", "libs/audit/src", "libs/auth", "libs/wal/src", "libs/inspect/src", "libs/gateway/src", "libs/proxy/src", "libs/client", "tools", "tests", "bench",
                   "libs/recovery/src", "libs/query", "libs/state", "libs/datadir/src", "libs/member", "libs/peering", "libs/api", "libs/server/src")),
     "a JSON library": (r"nlohmann/", ("libs/inspect/src", "libs/config/src", "libs/kubernetes/src", "libs/console/src", "tools", "tests", "bench",
-                                      "libs/credentials/src", "libs/proxy/src", "libs/repair/src", "libs/state/src", "libs/peering/src", "libs/api/src")),
+                                      "libs/credentials/src", "libs/proxy/src", "libs/repair/src", "libs/state/src", "libs/peering/src", "libs/api/src", "libs/objects/src")),
     "CLI11": (r"CLI/", ("tools", "tests", "bench")),
     "zstd": (r"zstd\.h", ("libs/packing/src",)),
     "Expat": (r"expat\.h", ("libs/objects/src",)),

@@ -148,6 +148,26 @@ TEST_CASE_FIXTURE(Stores, "store: a large object appears only at its end, and an
   CHECK_FALSE(cut.finished);
 }
 
+TEST_CASE_FIXTURE(Stores, "store: a URL is a directory only if that exists already") {
+  std::string warnings;
+  options.warn = [&warnings](const std::string& text) { warnings += text; };
+  for (const char* url : {"gs://b/x", "S3://b", "s3:/b", "s3:b", "s3//b", " s3://b", "\"s3://b\"", "azure:/b",
+                          "file:///b", "arn:aws:s3:::b", "host:/b", "https://key:sesame@host/b"}) {
+    const auto opened = open_store(url, options);
+    REQUIRE_FALSE(opened);
+    CHECK(opened.error().code == Errc::kBadName);
+    CHECK_FALSE(opened.error().context.contains("sesame"));
+  }
+  for (const char* path : {"", "s3/b", "at-12:30/b", "/mnt/host:/b", "./gs://b"}) CHECK(open_store(path, options));
+  CHECK(warnings == "");
+
+  std::filesystem::create_directories(directory.path() + "/gs:/old");
+  CHECK_FALSE(open_store(directory.path() + "/gs://new", options));
+  store = open_store(directory.path() + "/gs://old", options).value();
+  CHECK(put("a", "b"));
+  CHECK(warnings.contains("is a local directory"));
+}
+
 TEST_CASE_FIXTURE(Stores, "store: a cancelled call changes nothing") {
   each();
   cancelled = true;

@@ -240,7 +240,7 @@ base::Result<> Server::Running::start(Options options) {
   ETCDPP_TRY(open_audit_log(options.clock));
   std::optional<Archiver::Target> archive;
   if (!config_.wal_archive.empty()) {
-    ETCDPP_ASSIGN(archive, Archiver::Target::open(config_, options.env, options.clock));
+    ETCDPP_ASSIGN(archive, Archiver::Target::open(config_, options.env, options.clock, logger_));
   }
   ETCDPP_ASSIGN(tls_.clients, step("listener failed", load_client_tls(config_, options.env, logger_)));
   ETCDPP_TRY(step("listener failed", bind_listeners()));

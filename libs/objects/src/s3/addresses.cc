@@ -1,14 +1,36 @@
 #include "addresses.h"
 
+#include <arpa/inet.h>
+
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <cstdint>
 
 #include <etcdpp/objects/errc.h>
 #include <etcdpp/objects/store.h>
 
+#include "text.h"
+
 namespace etcdpp::objects {
 namespace {
+
+struct Partition {
+  std::string_view region_prefix;
+  const char* domain;
+  const char* dual_stack_domain;
+};
+
+/// The first match counts. GovCloud has the domains of the last one.
+constexpr std::array<Partition, 7> kPartitions{{
+    {"cn-", "amazonaws.com.cn", "api.amazonwebservices.com.cn"},
+    {"eusc-", "amazonaws.eu", "api.amazonwebservices.eu"},
+    {"us-iso-", "c2s.ic.gov", "api.aws.ic.gov"},
+    {"us-isob-", "sc2s.sgov.gov", "api.aws.scloud"},
+    {"eu-isoe-", "cloud.adc-e.uk", "api.cloud-aws.adc-e.uk"},
+    {"us-isof-", "csp.hci.ic.gov", "api.aws.hci.ic.gov"},
+    {"", "amazonaws.com", "api.aws"},
+}};
 
 bool is_lower_or_digit(char c) {
   return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
@@ -57,6 +79,24 @@ std::string Endpoint::url() const {
   return (secure ? "https://" : "http://") + authority + std::string(has_port ? "" : usual_port(secure));
 }
 
+std::string Endpoint::host() const {
+  const std::string name = lower_case(authority.substr(0, port_position(authority)));
+  return name.starts_with('[') ? name.substr(1, name.size() - 2) : name;
+}
+
+std::uint16_t Endpoint::port() const {
+  const std::string text = url();
+  std::uint16_t number = 0;
+  std::from_chars(text.data() + text.rfind(':') + 1, text.data() + text.size(), number);
+  return number;
+}
+
+std::string ip_bytes(const std::string& host) {
+  const bool v6 = host.contains(':');
+  std::string bytes(v6 ? 16 : 4, '\0');
+  return ::inet_pton(v6 ? AF_INET6 : AF_INET, host.c_str(), bytes.data()) == 1 ? bytes : "";
+}
+
 std::optional<Endpoint> parse_endpoint(std::string_view url) {
   const bool secure = url.starts_with("https://");
   if (!secure && !url.starts_with("http://")) return std::nullopt;
@@ -78,9 +118,17 @@ std::optional<Endpoint> parse_endpoint(std::string_view url) {
   return Endpoint{secure, std::string(authority), std::string(path)};
 }
 
-Endpoint aws_endpoint(std::string_view service, const std::string& region) {
-  const char* const domain = region.starts_with("cn-") ? ".amazonaws.com.cn" : ".amazonaws.com";
-  return {.authority = std::string(service) + '.' + region + domain};
+Endpoint aws_endpoint(std::string_view service, const std::string& region, EndpointVariant variant) {
+  const Partition& partition =
+      *std::ranges::find_if(kPartitions, [&](const Partition& one) { return region.starts_with(one.region_prefix); });
+  const bool is_s3 = service == "s3";
+  // In GovCloud, the standard endpoint of STS is the one for FIPS.
+  const bool always_fips = !is_s3 && !variant.dual_stack && region.starts_with("us-gov-");
+  std::string host(service);
+  if (variant.fips && !always_fips) host += "-fips";
+  if (variant.dual_stack && is_s3) host += ".dualstack";
+  return {.authority = host + '.' + region + '.' +
+                       (variant.dual_stack && !is_s3 ? partition.dual_stack_domain : partition.domain)};
 }
 
 bool is_region(std::string_view text) {
@@ -88,9 +136,10 @@ bool is_region(std::string_view text) {
 }
 
 Endpoint bucket_endpoint(const std::optional<Endpoint>& configured, const std::string& region, AddressStyle style,
-                         const std::string& bucket) {
-  Endpoint endpoint = configured.value_or(aws_endpoint("s3", region));
-  if (style == AddressStyle::kVirtual || (style == AddressStyle::kAuto && !configured && is_host_label(bucket)))
+                         const std::string& bucket, EndpointVariant variant) {
+  Endpoint endpoint = configured.value_or(aws_endpoint("s3", region, variant));
+  if (configured ? style == AddressStyle::kVirtual && ip_bytes(endpoint.host()).empty()
+                 : style != AddressStyle::kPath && is_host_label(bucket))
     endpoint.authority = bucket + '.' + endpoint.authority;
   else
     endpoint.path += '/' + bucket;

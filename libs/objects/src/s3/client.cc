@@ -24,7 +24,7 @@ std::string region_named_by(const Answer& answer) {
 bool may_have_expired(const Answer& answer) {
   const std::string& code = answer.document["Code"].text;
   return answer.response.status == 403 || code == "ExpiredToken" || code == "InvalidToken" ||
-         code == "TokenRefreshRequired";
+         code == "InvalidTokenId" || code == "TokenRefreshRequired";
 }
 
 }  // namespace
@@ -34,7 +34,9 @@ BucketClient::BucketClient(std::string bucket, Settings settings, std::unique_pt
       settings_(std::move(settings)),
       options_(std::move(options)),
       http_(std::move(http)),
-      credentials_(settings_, options_, *http_) {}
+      router_(settings_.s3_variant, settings_, options_, *http_),
+      credentials_(settings_.rules, settings_, options_, *http_),
+      basic_credentials_(Rules::kBasic, settings_, options_, *http_) {}
 
 base::Result<Answer> BucketClient::call(const Request& request) {
   for (unsigned failures = 1;; ++failures) {
@@ -45,24 +47,49 @@ base::Result<Answer> BucketClient::call(const Request& request) {
 }
 
 base::Result<Answer> BucketClient::attempt(const Request& request) {
-  auto answer = send_corrected(request);
+  auto answer = send_authorized(request);
   // The errors of a receiver are not about the request.
   if (answer || answer.error().code.category() != make_error_code(Errc::kRefused).category()) return answer;
   const auto listed = request.query.find("prefix");
   const std::string what = listed != request.query.end() ? "listing " + address(listed->second)
                                                          : request.method + ' ' + address(request.key);
   const std::string& why = answer.error().context;
-  return base::Error(answer.error().code, what + " at " + endpoint().url() + (why.empty() ? "" : ": " + why));
+  return base::Error(answer.error().code,
+                     what + " at " + endpoint(settings_.s3_variant).url() + (why.empty() ? "" : ": " + why));
 }
 
-base::Result<Answer> BucketClient::send_corrected(const Request& request) {
-  ETCDPP_ASSIGN(Credentials credentials, credentials_.get(clock_.wall_milliseconds()));
+base::Result<Answer> BucketClient::send_authorized(const Request& request) {
+  CredentialSource& usual = uses_basic_ ? basic_credentials_ : credentials_;
+  CredentialSource& other = uses_basic_ ? credentials_ : basic_credentials_;
+  bool denied = false;
+  auto first = send_corrected(request, usual, denied);
+  if (!denied || first.error().code == Errc::kCancelled) return first;
+  if (const auto tried = usual.plan(), untried = other.plan(); !untried || (tried && *tried == *untried)) return first;
+
+  auto second = send_corrected(request, other, denied);
+  if (denied && second.error().code != Errc::kUnavailable) return first;
+  if (!second) return second;
+  uses_basic_ = !uses_basic_;
+  if (!std::exchange(warned_of_basic_, true))
+    options_.warn(
+        "falling back to the plain keys or the web identity, because the credentials that AWS's tools would choose "
+        "failed: " +
+        first.error().context);
+  return second;
+}
+
+base::Result<Answer> BucketClient::send_corrected(const Request& request, CredentialSource& source, bool& denied) {
+  denied = true;
+  ETCDPP_ASSIGN(Credentials credentials, source.get(clock_.wall_milliseconds()));
   for (bool moved = false, renewed = false;;) {
+    denied = false;
     Answer answer;
     ETCDPP_ASSIGN(answer.response, send(request, credentials));
     answer.document = parse_xml(answer.response.body).value_or(XmlElement());
     if (answer.response.succeeded() && answer.document.name != "Error") {
-      if (request.document.empty() || answer.document.name == request.document) return answer;
+      if (request.document.empty() || answer.document.name == request.document ||
+          !answer.document[request.field].text.empty())
+        return answer;
       return base::Error(Errc::kUnavailable, "the answer is incomplete, or not one of S3");
     }
     if (const std::string region = region_named_by(answer);
@@ -70,9 +97,10 @@ base::Result<Answer> BucketClient::send_corrected(const Request& request) {
       settings_.region = region;
       continue;
     }
-    if (may_have_expired(answer) && !std::exchange(renewed, true)) {
-      credentials_.forget();
-      ETCDPP_ASSIGN(const Credentials newest, credentials_.get(clock_.wall_milliseconds()));
+    denied = may_have_expired(answer);
+    if (denied && !std::exchange(renewed, true)) {
+      source.forget();
+      ETCDPP_ASSIGN(const Credentials newest, source.get(clock_.wall_milliseconds()));
       if (std::exchange(credentials, newest) != newest) continue;
     }
     return error_of_answer(answer.response.status, answer.document, {credentials.secret, credentials.session_token});
@@ -80,7 +108,12 @@ base::Result<Answer> BucketClient::send_corrected(const Request& request) {
 }
 
 base::Result<Response> BucketClient::send(const Request& request, const Credentials& credentials) {
-  const Endpoint server = endpoint();
+  return router_.send([this](EndpointVariant variant) { return endpoint(variant); },
+                      [&](const Endpoint& server) { return signed_call(request, credentials, server); }, clock_.now());
+}
+
+HttpCall BucketClient::signed_call(const Request& request, const Credentials& credentials,
+                                   const Endpoint& server) const {
   std::string path = server.path;
   if (!request.key.empty() || path.empty()) path += '/' + uri_encoded(request.key, "/");
   const std::string query = query_text(request.query);
@@ -92,13 +125,13 @@ base::Result<Response> BucketClient::send(const Request& request, const Credenti
   sign({request.method, path, query, request.body.view()}, credentials, settings_.region, clock_.wall_milliseconds(),
        headers);
   headers["user-agent"] = "etcdpp";
-  return http_->send({.server = server,
-                      .method = request.method,
-                      .target = query.empty() ? path : path + '?' + query,
-                      .headers = std::move(headers),
-                      .body = request.body,
-                      .receiver = request.receiver,
-                      .cancelled = request.cancelled ? request.cancelled : options_.cancelled});
+  return {.server = server,
+          .method = request.method,
+          .target = query.empty() ? path : path + '?' + query,
+          .headers = std::move(headers),
+          .body = request.body,
+          .receiver = request.receiver,
+          .cancelled = request.cancelled ? request.cancelled : options_.cancelled};
 }
 
 base::Result<> BucketClient::pause_after(const base::Error& error, unsigned failures) {

@@ -12,6 +12,7 @@
 
 #include "credentials.h"
 #include "http.h"
+#include "router.h"
 #include "settings.h"
 #include "xml.h"
 
@@ -27,6 +28,8 @@ struct Request {
   net::SharedPiece body = base::SharedBytes();
   /// If it is not empty, only a document with this element is a success. S3 may fail after it has sent status 200.
   std::string_view document{};
+  /// A document of another name is a success too, if it has this field. Not every server uses AWS's names.
+  std::string_view field{};
   Receiver receiver{};
   /// It takes the place of StoreOptions::cancelled.
   std::function<bool()> cancelled{};
@@ -43,6 +46,8 @@ class BucketClient {
   BucketClient(std::string bucket, Settings settings, std::unique_ptr<Http> http, StoreOptions options);
 
   std::string address(const std::string& key) const { return std::string(kBucketScheme) + bucket_ + '/' + key; }
+  /// The headers for a request that creates an object.
+  const Headers& encryption() const { return settings_.encryption; }
 
   /// Makes attempts until one succeeds, fails for good, or is the last that the settings allow.
   base::Result<Answer> call(const Request& request);
@@ -54,15 +59,25 @@ class BucketClient {
   base::Result<> pause_after(const base::Error& error, unsigned failures);
 
  private:
-  base::Result<Answer> send_corrected(const Request& request);
+  /// Tries the credentials that worked last. If they are missing or refused, it tries those of the other Rules.
+  base::Result<Answer> send_authorized(const Request& request);
+  /// Sets `denied` to whether it has failed because of the credentials.
+  base::Result<Answer> send_corrected(const Request& request, CredentialSource& source, bool& denied);
   base::Result<Response> send(const Request& request, const Credentials& credentials);
-  Endpoint endpoint() const { return bucket_endpoint(settings_.s3, settings_.region, settings_.style, bucket_); }
+  HttpCall signed_call(const Request& request, const Credentials& credentials, const Endpoint& server) const;
+  Endpoint endpoint(EndpointVariant variant) const {
+    return bucket_endpoint(settings_.s3, settings_.region, settings_.style, bucket_, variant);
+  }
 
   const std::string bucket_;
   Settings settings_;
   const StoreOptions options_;
   const std::unique_ptr<Http> http_;
+  Router router_;
   CredentialSource credentials_;
+  CredentialSource basic_credentials_;
+  bool uses_basic_ = false;
+  bool warned_of_basic_ = false;
   const base::SystemClock clock_{};
   base::Random random_{base::random_seed()};
 };

@@ -2,50 +2,46 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
 
 #include <etcdpp/base/result.h>
 #include <etcdpp/objects/store.h>
 
-#include "http.h"
+#include "credential_plan.h"
+#include "metadata.h"
 #include "settings.h"
-#include "signature.h"
+#include "sts.h"
 
 namespace etcdpp::objects {
 
-/// Finds the credentials for each request, in the order of AWS's libraries: keys in variables, a web identity in
-/// variables, and then the profile. The files are read each time, so whoever renews them needs to tell nobody.
-/// No metadata service is asked, neither that of an instance nor that of a container.
+/// Provides the credentials for each request. AWS's files are read each time, so whoever renews them needs to tell
+/// nobody. Temporary credentials are renewed five minutes before they expire. If that fails, they serve to their end.
 ///
-/// Ownership: the arguments must outlive it. Errors: kBadSettings, and those of a request to STS.
+/// Ownership: the arguments must outlive it. Errors: those of errc.h.
 class CredentialSource {
  public:
-  CredentialSource(const Settings& settings, const StoreOptions& options, Http& http)
-      : settings_(settings), options_(options), http_(http) {}
+  CredentialSource(Rules rules, const Settings& settings, const StoreOptions& options, Http& http)
+      : rules_(rules), options_(options), sts_(settings, options, http), metadata_(http, options.cancelled) {}
 
+  base::Result<CredentialPlan> plan() const { return plan_credentials(options_.variable, rules_); }
   base::Result<Credentials> get(std::int64_t wall_milliseconds);
-  /// The server has refused them, so STS is asked for new ones.
-  void forget() { assumed_.reset(); }
+  /// The server has refused them, so the next call fetches new ones.
+  void forget() { cached_.reset(); }
 
  private:
-  struct WebIdentity {
-    std::string token_file;
-    std::string role;
-    std::string session_name;
-  };
-  struct Assumed {
-    Credentials credentials;
+  struct Cached {
+    CredentialPlan plan;
+    Credentials keys;
     std::int64_t renewal_milliseconds = 0;
     std::int64_t expiry_milliseconds = 0;
   };
 
-  base::Result<Credentials> of_identity(const WebIdentity& identity, std::int64_t now);
-  base::Result<Assumed> assume_role(const WebIdentity& identity, std::int64_t now);
+  base::Result<IssuedCredentials> fetch_origin(const CredentialPlan& wanted);
 
-  const Settings& settings_;
+  const Rules rules_;
   const StoreOptions& options_;
-  Http& http_;
-  std::optional<Assumed> assumed_;
+  StsClient sts_;
+  MetadataClient metadata_;
+  std::optional<Cached> cached_;
 };
 
 }  // namespace etcdpp::objects

@@ -1,14 +1,15 @@
 #include "http.h"
 
-#include <algorithm>
-#include <cctype>
 #include <optional>
 #include <utility>
 
 #include <etcdpp/base/logger.h>
 #include <etcdpp/net/http_client.h>
+#include <etcdpp/net/https_proxy.h>
 #include <etcdpp/net/tls.h>
 #include <etcdpp/objects/errc.h>
+
+#include "text.h"
 
 namespace etcdpp::objects {
 namespace {
@@ -23,10 +24,7 @@ class Reception final : public net::HttpClientHandler {
 
   void on_head(unsigned status, const net::HttpHeaders& headers) override {
     response_.status = status;
-    for (auto [name, value] : headers) {
-      std::ranges::transform(name, name.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-      response_.headers.emplace(std::move(name), std::move(value));
-    }
+    for (const auto& [name, value] : headers) response_.headers.emplace(lower_case(name), value);
   }
   void on_body(std::string_view bytes) override {
     if (result) return;
@@ -65,6 +63,9 @@ class SocketHttp final : public Http {
     }
     // The loop has stood still since the last request. It must learn the time, and which connections were closed.
     thread_.step({});
+    net::set_https_proxy(thread_, call.proxy.transform([](const Proxy& proxy) {
+      return net::HttpsProxy{proxy.server.host(), proxy.server.port(), proxy.login};
+    }));
     Reception reception(call.receiver);
     net::OutgoingRequest request{.method = call.method,
                                  .target = call.target,

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -12,6 +13,7 @@
 #include <etcdpp/net/shared_piece.h>
 
 #include "addresses.h"
+#include "proxy.h"
 #include "signature.h"
 
 namespace etcdpp::objects {
@@ -38,6 +40,8 @@ struct HttpCall {
   /// Without one, the body is collected, up to 8 MiB.
   Receiver receiver;
   std::function<bool()> cancelled;
+  /// Only https goes through it.
+  std::optional<Proxy> proxy{};
 };
 
 /// Makes one request at a time in the caller's thread, and keeps the connection for the next one. A server may be

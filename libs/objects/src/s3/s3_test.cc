@@ -10,6 +10,7 @@
 #include <etcdpp/objects/errc.h>
 
 #include "answers.h"
+#include "credential_process.h"
 #include "credentials.h"
 #include "settings.h"
 #include "signature.h"
@@ -44,7 +45,7 @@ struct Account : Http {
   std::map<std::string, std::string> variables{{"HOME", home.path()}};
   StoreOptions options{.variable = [this](const std::string& name) { return variables[name]; }};
   Settings settings{.sts = parse_endpoint("http://localhost")};
-  CredentialSource source{settings, options, *this};
+  CredentialSource source{Rules::kAll, settings, options, *this};
   std::int64_t now = 1'700'000'000'000;
   std::vector<std::string> forms;
   bool away = false;
@@ -142,6 +143,167 @@ TEST_CASE_FIXTURE(Account, "s3: a web identity is renewed before its end, with t
   CHECK(key_id() == "key2");
   now += 60'000;
   CHECK(key_id().ends_with("STS at http://localhost:80: away"));
+}
+
+TEST_CASE("s3: AWS's files may have colons, quotes, values of several lines and any line ends") {
+  Sections read =
+      parse_sections(
+          "\xef\xbb\xbf[profile 'a b']\rRegion\u00a0:\u00a0x\r\nscopes = a,\n\n  b:c\n"
+          "credential_process = get ' #1'\n  --user=me\n[uneven]\na = 1\n  b = 2\n  s3 =\n    c = 3\n  d = 4\n")
+          .value();
+  CHECK(read["profile a b"] ==
+        Section{{"region", "x"}, {"scopes", "a,\nb:c"}, {"credential_process", "get ' #1'\n--user=me"}});
+  CHECK(read["uneven"] == Section{{"a", "1"}, {"b", "2"}, {"s3", ""}, {"s3.c", "3"}, {"d", "4"}});
+  // Read as a nested setting, this would send the backup to AWS.
+  CHECK_FALSE(parse_sections("[default]\nendpoint_url =\n  http://own\n"));
+}
+
+TEST_CASE_FIXTURE(Account, "s3: an inherited setting does not take a backup away from its server") {
+  write("config",
+        "[default]\nendpoint_url=http://own\naws_access_key_id=k\naws_secret_access_key=s\n[profile aws]\n[profile "
+        "broken]\nregion=?\n");
+  variables["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"] = "true";
+  variables["HTTPS_PROXY"] = "socks5://proxy";
+  for (const char* profile : {"aws", "broken", "absent"}) {
+    variables["AWS_DEFAULT_PROFILE"] = profile;
+    const Settings read = read_settings(options.variable).value();
+    CHECK(read.s3.value().authority == "own");
+    CHECK(read.warnings.size() == 3);
+  }
+}
+
+TEST_CASE_FIXTURE(Account, "s3: a profile with keys may be its own source, but not part of a circle") {
+  const std::string first = "[default]\naws_access_key_id=k\naws_secret_access_key=s\nrole_arn=r\nsource_profile=";
+  write("config", first + "default");
+  CHECK(source.plan().value().roles.size() == 1);
+  write("config", first + "b\n[profile b]\nrole_arn=r\nsource_profile=default");
+  REQUIRE_FALSE(source.plan());
+  CHECK(source.plan().error().context.contains("circle"));
+}
+
+// Making a plan contacts nothing.
+TEST_CASE_FIXTURE(Account, "s3: a plan has a metadata address only if a variable asks for it") {
+  write(
+      "config",
+      "[default]\nrole_arn=r\ncredential_source=Ec2InstanceMetadata\nec2_metadata_service_endpoint=http://localhost\n");
+  CHECK(source.plan().error().context.contains("needs AWS_EC2_METADATA_SERVICE_ENDPOINT"));
+  write("config", "");
+  CHECK_FALSE(source.plan());
+  variables["AWS_EC2_METADATA_SERVICE_ENDPOINT"] = "http://localhost/";
+  CHECK(std::get<InstanceMetadata>(source.plan().value().origin).server.authority == "localhost");
+  variables["AWS_EC2_METADATA_DISABLED"] = "True";
+  CHECK_FALSE(source.plan());
+
+  const auto agent = [this](const std::string& kind, const char* uri) {
+    variables["AWS_CONTAINER_CREDENTIALS_" + kind + "_URI"] = uri;
+    const auto plan = source.plan();
+    const auto* found = plan ? std::get_if<ContainerAgent>(&plan->origin) : nullptr;
+    return found != nullptr ? found->server.host() + found->target : "refused";
+  };
+  CHECK(agent("FULL", "http://169.254.170.23/v1/credentials") == "169.254.170.23/v1/credentials");
+  CHECK(agent("FULL", "http://[fd00:ec2::23]/v1/") == "fd00:ec2::23/v1/");
+  CHECK(agent("FULL", "https://agent.test?a=b") == "agent.test/?a=b");
+  for (const char* bad : {"http://agent.test/", "http://127.0.0.1.test/", "http://localhost@agent.test/", "x"})
+    CHECK(agent("FULL", bad) == "refused");
+  CHECK(agent("RELATIVE", "/v2/id") == "169.254.170.2/v2/id");
+  CHECK(agent("RELATIVE", ".test/") == "refused");
+}
+
+TEST_CASE("s3: a credential process that misbehaves is ended, and its output is not repeated") {
+  const auto failure = [](const char* script, int seconds = 200, bool cancelled = false) {
+    const auto issued =
+        run_credential_process({{"sh", "-c", script}}, [=] { return cancelled; }, std::chrono::seconds(seconds));
+    REQUIRE_FALSE(issued);
+    CHECK_FALSE(issued.error().message().contains("sesame"));
+    return issued.error().message();
+  };
+  CHECK(failure("echo sesame; exit 3").contains("exit code 3"));
+  CHECK(failure("cat; echo sesame").contains("not a JSON object"));
+  CHECK(failure("echo {}").contains("Version"));
+  CHECK(failure("yes sesame").contains("more than 1 MiB"));
+  CHECK(failure("sleep 100", 0).contains("did not exit in time"));
+  CHECK(failure("sleep 100", 200, true).contains("cancelled"));
+}
+
+TEST_CASE("s3: an expiration is read in the forms that scripts print") {
+  const auto read = [](const std::string& time) {
+    return parse_credential_json(R"({"AccessKeyId":"k","SecretAccessKey":"s","Expiration":")" + time + "\"}",
+                                 JsonFormat::kMetadata);
+  };
+  for (const char* time :
+       {"1970-01-01T00:00:01Z", "1970-01-01 00:00:01", "1970-01-01T01:00:01+0100", "1970-01-01T00:00:01UTC"})
+    CHECK(read(time).value().expiry_milliseconds == 1000);
+  CHECK_FALSE(read("soon"));
+}
+
+TEST_CASE("s3: NO_PROXY covers hosts, domains, ports and networks") {
+  const auto covers = [](const char* list, const std::string& host) {
+    return bypasses_proxy(list, parse_endpoint("https://" + host).value());
+  };
+  for (const char* list : {"*", "x, Own.test", ".own.test", "*.test", "s3.own.test:443"})
+    CHECK(covers(list, "s3.own.test"));
+  for (const char* list : {"", ",.", "wn.test", "own.test:80", "0.0.0.0/0"}) CHECK_FALSE(covers(list, "s3.own.test"));
+  for (const char* list : {"::1", "[::1]", "[::1]:9", "::/127"}) CHECK(covers(list, "[::1]:9"));
+  CHECK(covers("10.0.0.0/9", "10.127.0.1"));
+  CHECK_FALSE(covers("10.0.0.0/9,10.128.0.1/33", "10.128.0.1"));
+}
+
+/// A Router with a proxy and a FIPS endpoint. Only the routes in `statuses` answer. It opens no socket.
+struct Routes : Http {
+  base::Result<Response> send(const HttpCall& call) override {
+    const std::string route = call.server.authority + (call.proxy ? "+proxy" : "");
+    tried += route + ' ';
+    if (breaks_in_body) ETCDPP_TRY(call.receiver({}, "half"));
+    if (!statuses.contains(route)) return base::Error(Errc::kUnavailable, "away");
+    return Response{.status = statuses[route]};
+  }
+  std::string request() {
+    tried.clear();
+    const auto locate = [](EndpointVariant variant) { return Endpoint{.authority = variant.fips ? "fips" : "plain"}; };
+    const Receiver receiver = [](const Response&, base::BytesView) { return base::Result<>(); };
+    const auto make_call = [&](const Endpoint& server) {
+      return HttpCall{server, "GET", "/", {}, base::SharedBytes(), receiver, {}};
+    };
+    const auto response = router.send(locate, make_call, now);
+    return tried + (response ? std::to_string(response->status) : "failed");
+  }
+
+  std::map<std::string, unsigned> statuses;
+  bool breaks_in_body = false;
+  std::string tried;
+  int warnings = 0;
+  base::Instant now{};
+  Settings settings{.proxy = parse_proxy("proxy")};
+  StoreOptions options{.warn = [this](const std::string&) { ++warnings; }};
+  Router router{{.fips = true}, settings, options, *this};
+};
+
+TEST_CASE_FIXTURE(Routes, "s3: a fallback lasts an hour, and never replaces a FIPS endpoint that has answered") {
+  statuses = {{"plain", 200}};
+  CHECK(request() == "fips+proxy fips plain+proxy plain 200");
+  statuses["fips+proxy"] = 200;
+  CHECK(request() == "plain 200");
+  now += std::chrono::hours(1);
+  CHECK(request() == "fips+proxy 200");
+  statuses.erase("fips+proxy");
+  CHECK(request() == "fips+proxy fips failed");
+  CHECK(warnings == 1);
+}
+
+TEST_CASE_FIXTURE(Routes, "s3: status 403 leads to another route only if this one has never worked") {
+  statuses = {{"fips+proxy", 403}};
+  CHECK(request() == "fips+proxy fips 403");
+  statuses["fips"] = 200;
+  CHECK(request() == "fips+proxy fips 200");
+  statuses["fips"] = 403;
+  CHECK(request() == "fips 403");
+  statuses.erase("fips");
+  CHECK(request() == "fips fips+proxy failed");
+}
+
+TEST_CASE_FIXTURE(Routes, "s3: a download that has begun is not repeated over another route") {
+  breaks_in_body = true;
+  CHECK(request() == "fips+proxy failed");
 }
 
 TEST_CASE("s3: an error has the server's reason, but no secret and no control character") {

@@ -3,7 +3,11 @@
 #include <charconv>
 #include <initializer_list>
 
+#include <etcdpp/base/go_quote.h>
 #include <etcdpp/objects/errc.h>
+
+#include "credential_plan.h"
+#include "text.h"
 
 namespace etcdpp::objects {
 namespace {
@@ -38,12 +42,61 @@ struct Sources {
   const Section& profile;
 };
 
-}  // namespace
+void read_variants(const Sources& sources, Settings& settings) {
+  EndpointVariant variant{
+      .fips = is_true(sources.first_of({"AWS_USE_FIPS_ENDPOINT"}, {"use_fips_endpoint"}).value),
+      .dual_stack = is_true(sources.first_of({"AWS_USE_DUALSTACK_ENDPOINT"}, {"use_dualstack_endpoint"}).value)};
+  // AWS has names for endpoints that look like regions. Other servers may call their regions what they like.
+  if (!settings.s3) {
+    if (settings.region == "aws-global") settings.region = "us-east-1";
+    for (const std::string_view mark : {"fips-", "-fips"}) {
+      if (!settings.region.contains(mark)) continue;
+      settings.region.erase(settings.region.find(mark), mark.size());
+      variant.fips = true;
+    }
+  }
+  settings.s3_variant = settings.sts_variant = variant;
+  if (is_true(setting(sources.profile, "s3.use_dualstack_endpoint"))) settings.s3_variant.dual_stack = true;
+}
 
-base::Result<Settings> read_settings(const Variables& variable) {
-  ETCDPP_ASSIGN(const Section profile, read_profile(variable));
-  const Sources sources{variable, profile};
-  Settings settings;
+void read_proxy(const Sources& sources, Settings& settings) {
+  const Given url = sources.first_of({"https_proxy", "HTTPS_PROXY"}, {});
+  if (url.value.empty()) return;
+  settings.proxy = parse_proxy(url.value);
+  settings.no_proxy = sources.first_of({"no_proxy", "NO_PROXY"}, {}).value;
+  if (!settings.proxy)
+    settings.warnings.push_back(url.name +
+                                " is ignored: only a proxy such as http://proxy.example.com:3128 is supported");
+}
+
+base::Result<Headers> read_encryption(const Variables& variable) {
+  const std::string method = variable("ETCDPP_S3_SSE"), key = variable("ETCDPP_S3_SSE_KMS_KEY_ID");
+  const bool kms = method == "aws:kms" || method == "aws:kms:dsse";
+  if (!kms && !method.empty() && method != "AES256")
+    return base::Error(Errc::kBadSettings, "ETCDPP_S3_SSE is not AES256, aws:kms or aws:kms:dsse");
+  if (!kms && !key.empty())
+    return base::Error(Errc::kBadSettings, "ETCDPP_S3_SSE_KMS_KEY_ID needs ETCDPP_S3_SSE=aws:kms");
+  if (!is_visible_ascii(key))
+    return base::Error(Errc::kBadSettings, "ETCDPP_S3_SSE_KMS_KEY_ID has a blank or a control character");
+  Headers headers;
+  if (!method.empty()) headers["x-amz-server-side-encryption"] = method;
+  if (!key.empty()) headers["x-amz-server-side-encryption-aws-kms-key-id"] = key;
+  return headers;
+}
+
+void warn_of_unsupported(const Sources& sources, Settings& settings) {
+  const auto warn_if = [&settings](const Given& given, std::string_view value) {
+    if (lower_case(given.value) == value) settings.warnings.push_back(given.name + " is ignored: it is not supported");
+  };
+  warn_if(sources.first_of({"AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"}, {"ignore_configured_endpoint_urls"}), "true");
+  warn_if(sources.first_of({"AWS_STS_REGIONAL_ENDPOINTS"}, {"sts_regional_endpoints"}), "legacy");
+  warn_if(sources.first_of({}, {"s3.use_accelerate_endpoint"}), "true");
+}
+
+base::Result<Settings> settings_by(Rules rules, const AwsFiles& files, const Variables& variable) {
+  ETCDPP_ASSIGN(const Profile profile, files.selected(variable, rules));
+  const Sources sources{variable, profile.merged};
+  Settings settings{.rules = rules};
   ETCDPP_ASSIGN(settings.s3, sources.endpoint("AWS_ENDPOINT_URL_S3", "s3"));
   ETCDPP_ASSIGN(settings.sts, sources.endpoint("AWS_ENDPOINT_URL_STS", "sts"));
   settings.ca_bundle = sources.first_of({"AWS_CA_BUNDLE"}, {"ca_bundle"}).value;
@@ -67,7 +120,34 @@ base::Result<Settings> read_settings(const Variables& variable) {
     if (std::from_chars(attempts.value.data(), end, settings.attempts).ptr != end || settings.attempts == 0)
       return attempts.is_not("a number from 1 on");
   }
+  read_variants(sources, settings);
+  read_proxy(sources, settings);
+  ETCDPP_ASSIGN(settings.encryption, read_encryption(variable));
+
+  warn_of_unsupported(sources, settings);
+  if (const std::string other = variable("AWS_DEFAULT_PROFILE");
+      rules == Rules::kAll && !other.empty() && other != profile.name)
+    settings.warnings.push_back(
+        "AWS_DEFAULT_PROFILE is ignored: " +
+        (files.find(other, rules) ? "AWS_PROFILE wins" : "there is no profile " + base::go_quote(other)));
+  if (!profile["services"].empty() && !files.config.contains("services " + profile["services"]))
+    settings.warnings.emplace_back("services of the profile is ignored: the file `config` has no such section");
   return settings;
+}
+
+}  // namespace
+
+base::Result<Settings> read_settings(const Variables& variable) {
+  ETCDPP_ASSIGN(const AwsFiles files, AwsFiles::read(variable));
+  auto all = settings_by(Rules::kAll, files, variable), basic = settings_by(Rules::kBasic, files, variable);
+  // A backup must not alternate between two servers, so this fallback does not depend on which of them answers.
+  const bool loses_server = basic && basic->s3 && (!all || all->s3 != basic->s3);
+  const bool loses_ca = basic && all && !basic->ca_bundle.empty() && all->ca_bundle != basic->ca_bundle;
+  if (!(loses_server || loses_ca) || !plan_credentials(variable, Rules::kBasic)) return all;
+  basic->warnings.emplace_back(
+      "AWS_DEFAULT_PROFILE and [DEFAULT] are ignored: they conflict with the server or the CA that is configured "
+      "without them. Choose the profile with AWS_PROFILE");
+  return basic;
 }
 
 }  // namespace etcdpp::objects

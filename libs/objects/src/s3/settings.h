@@ -2,11 +2,14 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <etcdpp/base/result.h>
 
 #include "addresses.h"
 #include "profile.h"
+#include "proxy.h"
+#include "signature.h"
 
 namespace etcdpp::objects {
 
@@ -21,6 +24,17 @@ struct Settings {
   std::string ca_bundle{};
   /// With the pauses between them, these take about ten seconds.
   unsigned attempts = 8;
+  /// These matter only at AWS itself.
+  EndpointVariant s3_variant{};
+  EndpointVariant sts_variant{};
+  std::optional<Proxy> proxy{};
+  std::string no_proxy{};
+  /// The headers that ask the server to encrypt a new object.
+  Headers encryption{};
+  /// The rules by which the profile was chosen. The credentials must follow the same ones.
+  Rules rules = Rules::kAll;
+  /// One for each setting that is not followed.
+  std::vector<std::string> warnings{};
 };
 
 /// A variable wins over the profile. Errors: kBadSettings.

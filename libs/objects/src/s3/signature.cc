@@ -56,9 +56,9 @@ void sign(const Signable& request, const Credentials& credentials, const std::st
   }
   canonical += '\n' + names + '\n' + body_hash;
 
-  const std::string scope = day + '/' + region + "/s3/aws4_request";
+  const std::string scope = day + '/' + region + '/' + std::string(request.service) + "/aws4_request";
   const base::Bytes key =
-      mac_of(mac_of(mac_of(mac_of("AWS4" + credentials.secret, day), region), "s3"), "aws4_request");
+      mac_of(mac_of(mac_of(mac_of("AWS4" + credentials.secret, day), region), request.service), "aws4_request");
   const base::Bytes signature = mac_of(key, "AWS4-HMAC-SHA256\n" + time + '\n' + scope + '\n' + sha256_text(canonical));
   headers["authorization"] = "AWS4-HMAC-SHA256 Credential=" + credentials.key_id + '/' + scope +
                              ", SignedHeaders=" + names + ", Signature=" + base::hex(signature);

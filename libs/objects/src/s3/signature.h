@@ -24,9 +24,10 @@ struct Signable {
   std::string_view path;
   std::string_view query;
   std::string_view body;
+  std::string_view service = "s3";
 };
 
-/// Signs a request to S3 with AWS's Signature Version 4, by adding to `headers`, which must have "host".
+/// Signs a request with AWS's Signature Version 4, by adding to `headers`, which must have "host".
 void sign(const Signable& request, const Credentials& credentials, const std::string& region,
           std::int64_t wall_milliseconds, Headers& headers);
 

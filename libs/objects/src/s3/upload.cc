@@ -35,7 +35,7 @@ base::Result<> Upload::write(base::BytesView bytes) {
 
 base::Result<> Upload::finish() {
   if (upload_id_.empty()) {
-    ETCDPP_TRY(client_.call({.method = "PUT", .key = key_, .body = gathered()}));
+    ETCDPP_TRY(client_.call({.method = "PUT", .key = key_, .headers = client_.encryption(), .body = gathered()}));
     return {};
   }
   ETCDPP_TRY(send_part());
@@ -46,11 +46,14 @@ base::Result<> Upload::finish() {
 
 base::Result<> Upload::begin_parts() {
   mark_ = base::hex(base::random_seed());
+  Headers headers = client_.encryption();
+  headers[kMarkHeader] = mark_;
   ETCDPP_ASSIGN(const Answer answer, client_.call({.method = "POST",
                                                    .key = key_,
                                                    .query = {{"uploads", ""}},
-                                                   .headers = {{kMarkHeader, mark_}},
-                                                   .document = "InitiateMultipartUploadResult"}));
+                                                   .headers = headers,
+                                                   .document = "InitiateMultipartUploadResult",
+                                                   .field = "UploadId"}));
   upload_id_ = answer.document["UploadId"].text;
   if (upload_id_.empty()) return base::Error(Errc::kRefused, "it gives no id for uploading " + client_.address(key_));
   return {};
@@ -77,7 +80,8 @@ base::Result<> Upload::join_parts() {
                                     .query = {{"uploadId", upload_id_}},
                                     .headers = {{"content-type", "application/xml"}},
                                     .body = base::SharedBytes(list),
-                                    .document = "CompleteMultipartUploadResult"});
+                                    .document = "CompleteMultipartUploadResult",
+                                    .field = "ETag"});
   if (joined) return {};
   // If only the answer to an earlier attempt was lost, the upload is gone because it has become the object.
   if (joined.error().code == Errc::kNotFound)

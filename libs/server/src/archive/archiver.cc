@@ -40,7 +40,7 @@ void log_archive_failure(const Basics& basics, const base::Error& why) {
 }  // namespace
 
 base::Result<Archiver::Target> Archiver::Target::open(const config::Config& config, base::Env& env,
-                                                      const base::Clock& clock) {
+                                                      const base::Clock& clock, base::Logger& logger) {
   auto recipients = packing::read_recipients(config.wal_archive_recipients, config.wal_archive_recipients_file);
   if (!recipients)
     return base::Error(recipients.error().code, "the recipients of --wal-archive: " + recipients.error().context);
@@ -48,7 +48,10 @@ base::Result<Archiver::Target> Archiver::Target::open(const config::Config& conf
                 .deadline = std::make_shared<std::atomic<base::Instant>>(base::Instant::max())};
   const auto is_over = [&clock, deadline = target.deadline] { return clock.now() >= deadline->load(); };
   for (auto* const store : {&target.for_shipper, &target.for_keeper}) {
-    auto opened = objects::open_store(config.wal_archive, {.env = &env, .cancelled = is_over});
+    // Both stores have the same settings, so one of them is enough to warn about these.
+    base::Logger& log = store == &target.for_shipper ? logger : base::null_logger();
+    const auto warn = [&log](const std::string& text) { log.warn("--wal-archive: " + text); };
+    auto opened = objects::open_store(config.wal_archive, {.env = &env, .cancelled = is_over, .warn = warn});
     if (!opened) return base::Error(opened.error().code, "--wal-archive: " + opened.error().context);
     *store = *std::move(opened);
   }

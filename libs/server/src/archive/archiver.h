@@ -31,7 +31,8 @@ class Archiver {
  public:
   /// What the flags and the environment name. Nothing is contacted for it.
   struct Target {
-    static base::Result<Target> open(const config::Config& config, base::Env& env, const base::Clock& clock);
+    static base::Result<Target> open(const config::Config& config, base::Env& env, const base::Clock& clock,
+                                     base::Logger& logger);
 
     std::vector<packing::Recipient> recipients{};
     std::unique_ptr<objects::Store> for_shipper{};

@@ -49,6 +49,8 @@ class Store {
 
 /// The value of a variable of the environment, or "".
 std::string environment_variable(const std::string& name);
+/// Writes a line to standard error.
+void print_warning(const std::string& text);
 
 struct StoreOptions {
   /// The disk of a directory.
@@ -57,9 +59,12 @@ struct StoreOptions {
   std::function<std::string(const std::string& name)> variable = environment_variable;
   /// Each call asks this for every MiB of a file, and at least ten times per second while it waits for a server.
   std::function<bool()> cancelled = [] { return false; };
+  /// Is told when the store works, but not as a setting asks. The text has no secret.
+  std::function<void(const std::string& text)> warn = print_warning;
 };
 
 /// Opens "s3://BUCKET", "s3://BUCKET/PREFIX" or a directory, which need not exist yet. It sends no request.
+/// Anything else that looks like a URL fails with kBadName, unless a directory of that name exists.
 base::Result<std::unique_ptr<Store>> open_store(const std::string& place, const StoreOptions& options = {});
 
 inline constexpr std::string_view kBucketScheme = "s3://";
