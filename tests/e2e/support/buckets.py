@@ -77,6 +77,7 @@ class Server:
     def __init__(self, folder):
         self.folder, self.port = Path(folder), free_port()
         clean = {k: v for k, v in ENV.items() if not k.startswith(("AWS_", "MINIO_", "ETCDPP_S3", "ETCDPP_BACKUP"))}
+        clean = {k: v for k, v in clean.items() if not k.lower().endswith("_proxy")}
         clean["HOME"] = str(folder)
         self.env = clean | {
             "AWS_ENDPOINT_URL": f"http://127.0.0.1:{self.port}",
@@ -159,9 +160,11 @@ class Minio(Server):
             f"127.0.0.1:{self.port}",
         ], settings
 
-    def temporary_credentials(self):
+    def temporary_credentials(self, policy=""):
         """The element Credentials, as MinIO's own STS gives it."""
         body = b"Action=AssumeRole&Version=2011-06-15"
+        if policy:
+            body += b"&Policy=" + urllib.parse.quote(policy).encode()
         headers = signed("POST", f"127.0.0.1:{self.port}", "/", "", body, "sts")
         answer = self.send("POST", "/", body, headers | {"content-type": "application/x-www-form-urlencoded"})[1]
         return re.search(b"<Credentials>.*</Credentials>", answer, re.S).group()
@@ -209,7 +212,7 @@ class Exchange(http.server.BaseHTTPRequestHandler):
         self.body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.server.rule(self)
 
-    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = serve
+    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = do_CONNECT = serve
 
     def log_message(self, *_):
         pass
