@@ -314,11 +314,12 @@ def turning_tls_on(settings):
         network.environment["ETCDCTL_COMMAND_TIMEOUT"] = "60s"  # on a busy machine, an election may follow a restart
         check_equal("commands to make the authority", network.play(page["Making the authority"]), 2)
         on_each("Giving a member its certificate", 3)
+        network.run(None, "openssl verify -x509_strict -CAfile ca.pem member.pem operator.pem")  # as Python 3.13 does
         on_each("Turning TLS on", 5)
         check_equal("commands to move the clients", network.play(page["Move the clients"]), 5)
         on_each("Close the plain ports", 4)
         check("no plain URL is left", "http:" not in network.run(None, "etcdppctl member list"))
-        refused("a client without TLS", "env -i $(which etcdppctl) --endpoints 10.0.0.1:2379 --command-timeout 60s get kept", "the member speaks TLS")
+        refused("a client without TLS", 'env -i "$(command -v etcdppctl)" --endpoints 10.0.0.1:2379 --command-timeout 60s get kept', "the member speaks TLS")
 
         network.run(None, "cp operator.pem old-operator.pem")
         processes = [network.machines[name].process for name in names]
@@ -326,6 +327,7 @@ def turning_tls_on(settings):
         on_each("Trust both", 2)
         on_each("Giving a member its certificate", 3)
         network.run(None, steps(page["Making the authority"])[1][1])
+        network.run(None, "openssl verify -x509_strict -CAfile ca.pem member.pem operator.pem")
         on_each("Trust only the new one", 2)
         check("no member was restarted", all(process.poll() is None for process in processes))
         refused("the old client", "ETCDCTL_CERT=old-operator.pem ETCDCTL_KEY=old-operator.pem etcdppctl get kept", "--cert")
