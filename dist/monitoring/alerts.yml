@@ -1,5 +1,6 @@
 # Alert rules of Prometheus for etcdpp. docs/operations/monitoring.md has more about them.
 # Each cluster must be a job of its own, with "etcd" in its name.
+# Each runbook_url is a path in the manual. To get clickable links, prefix it with the URL of your copy.
 groups:
   - name: etcdpp-cluster
     rules:
@@ -10,20 +11,23 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer Prometheus."
           description: "Run `etcdppctl status`. Start the member, or replace it if its machine is lost."
+          runbook_url: docs/operations/troubleshooting.md#members-and-the-network
       - alert: EtcdppMajorityDown
         expr: 2 * sum by (job) (up{job=~".*etcd.*"}) <= count by (job) (up{job=~".*etcd.*"})
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "At least half of the members of {{ $labels.job }} do not answer Prometheus."
-          description: "Without a majority, nothing can be written. If the members are lost, see `etcdppctl recover`."
+          description: "Without a quorum, all writes fail. Run `etcdppctl status`, and restart the missing members."
+          runbook_url: docs/runbooks/quorum-loss.md
       - alert: EtcdppNoLeader
         expr: etcd_server_has_leader{job=~".*etcd.*"} == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} knows no leader."
-          description: "The member does not reach a majority, and refuses writes. Run `etcdppctl status`."
+          summary: "{{ $labels.instance }} has no leader."
+          description: "The member cannot reach a quorum, and rejects writes. Run `etcdppctl status`."
+          runbook_url: docs/runbooks/quorum-loss.md
       - alert: EtcdppPeerUnreachable
         # A member that was removed is no longer a known peer.
         expr: etcd_network_active_peers{job=~".*etcd.*"} == 0 and etcd_network_known_peers{job=~".*etcd.*"} == 1
@@ -32,6 +36,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not reach the member {{ $labels.Remote }}."
           description: "If that member runs, check the firewall and the certificates of the peer port."
+          runbook_url: docs/operations/troubleshooting.md#members-and-the-network
       - alert: EtcdppFrequentElections
         expr: increase(etcd_server_leader_changes_seen_total{job=~".*etcd.*"}[15m]) > 4
         for: 5m
@@ -39,6 +44,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has seen more than four leaders in 15 minutes."
           description: "The network or a disk is too slow for --election-timeout, or a member restarts again and again."
+          runbook_url: docs/runbooks/slow-disks-and-tuning.md
       - alert: EtcdppRequestsFail
         # Streams usually end with an error when their client leaves, and the other codes are mistakes of clients.
         expr: >-
@@ -50,6 +56,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.instance }} fail."
           description: "Run `etcdppctl status`, and read the member's log."
+          runbook_url: docs/operations/troubleshooting.md#by-symptom
 
   - name: etcdpp-data
     rules:
@@ -58,45 +65,52 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The data of {{ $labels.instance }} differ from those of the majority."
-          description: "The member refuses clients. `etcdppctl status` shows the command that replaces it."
+          description: "The member refuses clients. `etcdppctl status` shows the command that repairs it."
+          runbook_url: docs/runbooks/data-corruption.md
       - alert: EtcdppMemberRepaired
         expr: time() - etcdpp_repair_last_timestamp_seconds{job=~".*etcd.*"} < 3600 and etcdpp_repair_last_timestamp_seconds{job=~".*etcd.*"} > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has found its files damaged, and has begun a repair."
           description: "Check its disk. The old files and a report are in member/damaged-* of its data directory."
+          runbook_url: docs/runbooks/data-corruption.md
       - alert: EtcdppRepairStalls
         expr: etcdpp_repair_refilling{job=~".*etcd.*"} + etcdpp_repair_waiting{job=~".*etcd.*"} > 0
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is damaged, and its repair does not end."
-          description: "Its log says what it waits for. A refill needs a sound majority of the other members."
+          summary: "{{ $labels.instance }} is damaged, and its repair has not finished."
+          description: "Its log says what it waits for. A refill needs a quorum of healthy members."
+          runbook_url: docs/runbooks/data-corruption.md
       - alert: EtcdppDataDiffer
         expr: increase(etcdpp_state_mismatches_total{job=~".*etcd.*"}[15m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has found that the data of the members differ."
           description: "Its log names the members. Compare them with `etcdppctl endpoint hashkv --cluster`."
+          runbook_url: docs/runbooks/data-corruption.md
       - alert: EtcdppAlarm
         expr: max by (job, alarm_type, server_id) (etcd_debugging_server_alarms{job=~".*etcd.*"}) == 1
         labels: {severity: critical}
         annotations:
           summary: "The member {{ $labels.server_id }} of {{ $labels.job }} has raised the alarm {{ $labels.alarm_type }}."
           description: "The cluster refuses puts. `etcdppctl status` says what to do; for NOSPACE, that is `etcdppctl make-room`."
+          runbook_url: docs/operations/troubleshooting.md#by-symptom
       - alert: EtcdppDiskFull
         expr: etcdpp_disk_full{job=~".*etcd.*"} > 0
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "A disk of {{ $labels.instance }} is full."
-          description: "Free space there. The member then goes on by itself. `etcdppctl status` names the directory."
+          description: "Free space there. The member then resumes automatically. `etcdppctl status` names the directory."
+          runbook_url: docs/runbooks/database-space-exceeded.md
       - alert: EtcdppDisksRefusePuts
         expr: max by (job) (etcdpp_disk_full_refuses_puts{job=~".*etcd.*"}) == 1
         labels: {severity: critical}
         annotations:
-          summary: "No majority of {{ $labels.job }} has room on its disks."
+          summary: "Too many members of {{ $labels.job }} have full disks."
           description: "The cluster refuses puts. Free space, or delete keys and run `etcdppctl make-room`."
+          runbook_url: docs/runbooks/database-space-exceeded.md
       - alert: EtcdppDatabaseNearQuota
         expr: etcd_mvcc_db_total_size_in_bytes{job=~".*etcd.*"} / (etcd_server_quota_backend_bytes{job=~".*etcd.*"} > 0) > 0.8
         for: 10m
@@ -104,6 +118,7 @@ groups:
         annotations:
           summary: "The database of {{ $labels.instance }} takes {{ $value | humanizePercentage }} of its quota."
           description: "At the quota, the cluster refuses puts. Run `etcdppctl make-room`, or raise --quota-backend-bytes."
+          runbook_url: docs/runbooks/database-space-exceeded.md
       - alert: EtcdppArchiveBehind
         expr: etcdpp_archive_lag_seconds{job=~".*etcd.*"} > etcdpp_archive_interval_seconds{job=~".*etcd.*"} + 60
         for: 5m
@@ -111,13 +126,15 @@ groups:
         annotations:
           summary: "The archive of {{ $labels.instance }} lacks the writes of the last {{ $value | humanizeDuration }}."
           description: "Its log has the reason. `etcdppctl archive list` shows what all members together have archived."
+          runbook_url: docs/operations/backup.md#if-archiving-falls-behind
       - alert: EtcdppArchiveLags
         expr: etcdpp_archive_waiting_segments{job=~".*etcd.*"} > 0
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "For an hour, files of the log of {{ $labels.instance }} have been waiting for --wal-archive."
-          description: "The archive is full, slow or away. The member keeps at most 16 such files, and then deletes the oldest."
+          summary: "For an hour, WAL segments of {{ $labels.instance }} have been waiting for --wal-archive."
+          description: "The archive is full, slow or unreachable. The member keeps at most 16 such segments, and then deletes the oldest."
+          runbook_url: docs/operations/backup.md#if-archiving-falls-behind
       - alert: EtcdppArchiveFails
         expr: increase(etcdpp_archive_failures_total{job=~".*etcd.*"}[5m]) > 0
         for: 15m
@@ -125,12 +142,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write to --wal-archive."
           description: "Its log has the reason."
+          runbook_url: docs/operations/backup.md#if-archiving-falls-behind
       - alert: EtcdppArchiveHasGap
         expr: increase(etcdpp_archive_gaps_total{job=~".*etcd.*"}[1h]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has deleted a file of its log that was not archived."
-          description: "`etcdppctl restore` cannot reach the moments in that file. Save a snapshot, and repair the archive."
+          summary: "{{ $labels.instance }} has deleted a WAL segment that was not archived."
+          description: "Point-in-time recovery into that gap works only if another member archived it. Save a snapshot, and repair the archive."
+          runbook_url: docs/operations/backup.md#if-archiving-falls-behind
 
   - name: etcdpp-member
     rules:
@@ -140,19 +159,22 @@ groups:
         annotations:
           summary: "A certificate in {{ $labels.file }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
           description: "Replace the file. The member reads it without a restart."
+          runbook_url: docs/runbooks/certificate-rotation.md
       - alert: EtcdppCertificateExpires
         expr: etcdpp_certificate_expiry_timestamp_seconds{job=~".*etcd.*"} - time() < 7 * 86400
         labels: {severity: critical}
         annotations:
           summary: "A certificate in {{ $labels.file }} of {{ $labels.instance }} expires within a week, or has expired."
           description: "Replace the file. The member reads it without a restart."
+          runbook_url: docs/runbooks/certificate-rotation.md
       - alert: EtcdppTlsFileUnusable
         expr: etcdpp_tls_file_unusable{job=~".*etcd.*"} == 1
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot use {{ $labels.file }}, or the key for it."
-          description: "Its log says why. Until the file is repaired, no renewal or revocation in it counts, and a restart may fail."
+          description: "Its log says why. Until the file is repaired, renewals and revocations in it have no effect, and a restart may fail."
+          runbook_url: docs/runbooks/certificate-rotation.md
       - alert: EtcdppCertificateUnsuitable
         expr: etcdpp_certificate_unsuitable{job=~".*etcd.*",problem!~"expired|not_allowed"} == 1
         for: 5m
@@ -160,6 +182,7 @@ groups:
         annotations:
           summary: "Others would refuse {{ $labels.file }} of {{ $labels.instance }}: {{ $labels.problem }}."
           description: "Open connections go on, but new ones fail. Replace the file before any member restarts."
+          runbook_url: docs/runbooks/certificate-rotation.md
       - alert: EtcdppClocksDiffer
         expr: abs(etcdpp_peer_clock_difference_seconds{job=~".*etcd.*"}) > 1
         for: 10m
@@ -167,18 +190,21 @@ groups:
         annotations:
           summary: "The clocks of {{ $labels.instance }} and member {{ $labels.To }} differ by {{ $value | humanizeDuration }}."
           description: "Members may refuse each other's tokens and new certificates. Check the time service of both machines."
+          runbook_url: docs/operations/troubleshooting.md#other-findings
       - alert: EtcdppAuditLinesDropped
         expr: increase(etcdpp_audit_dropped_lines_total{job=~".*etcd.*"}[1h]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has dropped lines of its audit log."
           description: "The file of --audit-log is slow or cannot be written. Its lines with `dropped` show the gaps."
+          runbook_url: docs/operations/security.md#the-audit-log
       - alert: EtcdppScrubFoundDamage
         expr: etcdpp_scrub_damaged{job=~".*etcd.*"} == 1
         labels: {severity: critical}
         annotations:
           summary: "The scrub has found damage in the files of {{ $labels.instance }}."
           description: "Do not restart the member. Its log names the file, and says whether it can repair itself. Save a snapshot, and check the disk."
+          runbook_url: docs/runbooks/data-corruption.md
       - alert: EtcdppScrubOverdue
         expr: etcdpp_scrub_age_seconds{job=~".*etcd.*"} > 3 * etcdpp_scrub_interval_seconds{job=~".*etcd.*"}
         for: 2h
@@ -186,13 +212,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has not finished a scrub for {{ $value | humanizeDuration }}."
           description: "Damage may go unnoticed. The member's log says why the scrub cannot go on."
+          runbook_url: docs/operations/repair.md#the-scrub
       - alert: EtcdppSlowDisk
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd.*"}[5m])) > 0.01
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "One in a hundred syncs of the log of {{ $labels.instance }} takes over {{ $value | humanizeDuration }}."
-          description: "Each write waits for such a sync. Give the log a disk of its own with --wal-dir."
+          summary: "The p99 WAL fsync latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}."
+          description: "Each write waits for an fsync. Move the WAL to a dedicated disk with --wal-dir."
+          runbook_url: docs/runbooks/slow-disks-and-tuning.md
       - alert: EtcdppApplyLags
         expr: >-
           etcd_server_proposals_committed_total{job=~".*etcd.*"} - etcd_server_proposals_applied_total{job=~".*etcd.*"} > 1000
@@ -201,6 +229,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has not yet applied {{ $value }} committed entries."
           description: "Its processor or disk is too slow for the load. `etcdppctl top` shows what is written."
+          runbook_url: docs/runbooks/slow-disks-and-tuning.md
       - alert: EtcdppFewFileDescriptors
         expr: os_fd_used{job=~".*etcd.*"} / os_fd_limit{job=~".*etcd.*"} > 0.8
         for: 10m
@@ -208,3 +237,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors."
           description: "Near the limit, it accepts no more clients. Raise LimitNOFILE, or find the client that leaks connections."
+          runbook_url: docs/operations/troubleshooting.md#other-findings

@@ -41,7 +41,7 @@ def service(guest):
     # After a jump of the clock, systemd would wait for the random delay too.
     guest.run("mkdir /run/systemd/system/etcdpp-backup.timer.d")
     guest.write("/run/systemd/system/etcdpp-backup.timer.d/at-once.conf", "[Timer]\nRandomizedDelaySec=0\n")
-    manual.play(guest, "backup.md", "Every night", only="systemctl")
+    manual.play(guest, "backup.md", "Nightly snapshots", only="systemctl")
     guest.run("rm /var/backups/etcd/etcd-*.db; date --set 'tomorrow 04:00'")
     guest.await_success("cp /var/backups/etcd/etcd-*.db backup.db")
     guest.await_success("test $(systemctl show -P ActiveState etcdpp-backup) != activating")

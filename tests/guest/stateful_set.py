@@ -64,7 +64,7 @@ def run(guest):
     start_bucket(guest)
     guest.run("systemd-run -E PATH -E KUBECONFIG -p Restart=always cluster-dns etcdpp store")
     offer_volumes(guest, 4)
-    guest.run(manual.commands("security.md", "Making the authority")[0][0])
+    guest.run(manual.commands("security.md", "Creating a CA")[0][0])
     for commands in manual.blocks(PAGE, "The Secrets"):
         guest.run(commands)
     guest.run("kubectl label namespace store pod-security.kubernetes.io/enforce=restricted; ln -s /supplies/dist")

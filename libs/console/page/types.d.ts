@@ -54,6 +54,7 @@ interface About {
 interface Finding {
   what: string;
   commands: string[];
+  runbook?: string;
 }
 
 /** `etcdppctl status -w json` */

@@ -31,7 +31,8 @@ export function notice(tone, headline, ...more) {
  * @param {Finding} found
  */
 export function finding(tone, found) {
-  return notice(tone, found.what, found.commands.map(command));
+  const runbook = found.runbook ? h("p", {}, `Runbook: ${found.runbook}`) : [];
+  return notice(tone, found.what, found.commands.map(command), runbook);
 }
 
 /** @param {unknown} error */

@@ -18,6 +18,7 @@ from restoring import CTL, SERVER, SHELL_ENV, WORK, at, keys_in, printed, run, r
 from ui_page import Ui
 
 PAGE = Path(__file__).resolve().parents[3] / "docs/operations/backup.md"
+RUNBOOK = PAGE.parents[1] / "runbooks/disaster-recovery.md"
 KEY = ("--identity", "backup.key")
 QUICK = {"--wal-archive-interval": "50ms", "--heartbeat-interval": 10, "--election-timeout": 100}
 
@@ -209,9 +210,10 @@ def bucket_in_trouble():
 
 
 def the_page():
-    text = PAGE.read_text().replace("s3://backups/", f"s3://{BUCKET}/").replace("/etc/etcd/", f"{WORK}/")
+    text = RUNBOOK.read_text() + PAGE.read_text()
+    text = text.replace("s3://backups/", f"s3://{BUCKET}/").replace("/etc/etcd/", f"{WORK}/")
     text = re.sub(r"10\.0\.0\.(\d)", r"127.0.0.\1", text).replace("/var/lib/etcd", at("new"))
-    keys, settings, proof, burnt = re.findall(r"```sh\n(.*?)```", text, re.S)[:4]
+    listing, burnt, keys, settings, proof = re.findall(r"```sh\n(.*?)```", text, re.S)[:5]
     succeeds("the keys", "sh", "-ec", keys + "age-keygen -o other.key")
     SHELL_ENV["ETCDCTL_ENDPOINTS"] = f"127.0.0.1:{(port := free_port())}"
     member = start(at("member"), port=port, env=SHELL_ENV | dict(re.findall(r"^(ETCD_\w+)=(.*)", settings, re.M)))
@@ -219,6 +221,7 @@ def the_page():
     says("the proof", succeeds("the proof", "sh", "-ec", proof), "reachable: the revisions 1 to 2", "the same hash")
     del SHELL_ENV["ETCDCTL_ENDPOINTS"]
     burn(member)
+    says("the check", succeeds("the check", "sh", "-ec", listing), "reachable: the revisions 1 to 2")
     others = printed(succeeds("the first member", "sh", "-ec", burnt), "etcdppctl")
     check_equal("two more commands", len(others), 2)
     for command in others:

@@ -87,7 +87,7 @@ def main():
     service = Service()
     try:
         service.member.ctl("put", "saved", "yes")
-        commands = steps(page)
+        commands = steps(page[page.index("## Saving a snapshot"):])  # go_back_page.py sets up the archive
         for command, expected in commands:
             if command.startswith("systemctl "):
                 service.systemctl(*command.replace("--now ", "").split()[1:])

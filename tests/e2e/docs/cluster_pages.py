@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs every command of the pages about clusters in docs/operations, and compares what it prints.
+"""Runs every command of the pages about clusters in docs/operations and docs/runbooks, and compares what it prints.
 
 usage: cluster_pages.py <etcdppctl> <etcdppd> [<a function of this file>]          (mvccdump is expected beside etcdppd)
 
@@ -11,6 +11,7 @@ What the pages ask of the reader besides: the settings that `member add` prints 
 is refused because the cluster is not healthy yet is repeated.
 """
 
+import json
 import os
 import re
 import shutil
@@ -22,6 +23,7 @@ import time
 
 from etcd_tools import etcd_tools
 from member import ENV, check, check_equal, end, free_port, read, wait_until
+from repairing import VALUE, database, spoil
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
 PAGES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "operations")
@@ -34,6 +36,7 @@ chown() { test "$1 $2" = "-R etcd:"; }
 scp() { command cp "$1" "$HOMES/${2%:}/"; }
 """
 PATIENCE = 40
+DIAGNOSES = ("etcdppctl status", "mvccdump verify", "waldump --verify")
 
 
 def here(text):
@@ -177,6 +180,22 @@ class Network:
             self.added[added[1]] = dict(re.findall(r'^(ETCD_\w+)="(.*)"$', printed, re.M))
         return printed
 
+    def diagnose(self, machine, command, expected):
+        """Repeats a command until it reports the expected state. Exit code 1 means that it has found a problem."""
+        def reported():
+            code, printed = self.shell(machine, command)
+            return code in (0, 1) and matches(expected, re.sub(r"(?m)^ +", "", printed), {})
+
+        if not wait_until(f"{command} prints {expected}", reported, 3 * PATIENCE, lambda: self.shell(machine, command)):
+            raise BrokenPage(command)
+
+    def start_all(self):
+        members = list(self.machines.values())[:3]
+        for machine in members:
+            machine.start("etcdppd", wait=False)
+        wait_until("all members serve", lambda: all(machine.serves() for machine in members), PATIENCE)
+        return members
+
     def play(self, lines, on=None):
         """Runs the commands. `on` plays what the page shows for m1 on another machine."""
         ids = {}
@@ -198,6 +217,8 @@ class Network:
             elif command.startswith("export "):
                 variable, value = here(command[7:]).split("=")
                 self.environment[variable] = value
+            elif command.startswith(DIAGNOSES):
+                self.diagnose(machine, command, expected)
             else:
                 printed = self.run(machine, command)
                 check(f"{command} prints what the page says", matches([moved(line) for line in expected], printed, ids), f"{expected}\n{printed}")
@@ -230,11 +251,11 @@ def running_and_replacing(settings):
         check_equal("commands when a member stops", network.play(page["When a member stops"]), 4)
         upgrade = sections("upgrade.md")
         check_equal("commands before an upgrade", network.play(upgrade["Before you begin"]), 1)
-        check_equal("commands to upgrade a member", network.play(upgrade["One member after the other"]), 2)
+        check_equal("commands to upgrade a member", network.play(upgrade["Upgrading each member"]), 2)
         network.machines["m3"].stop(kill=True)
-        check_equal("commands to replace a lost member", network.play(members["Replacing a member that is lost"]), 5)
+        check_equal("commands to replace a lost member", network.play(members["Replacing a failed member"]), 5)
         ids = dict(reversed(line.split(", ")[:3:2]) for line in network.run(None, "etcdppctl member list").splitlines())
-        moving = [line.replace("464758dbf5024b7f", ids["m1"]) for line in members["Replacing a member that still runs"]]
+        moving = [line.replace("464758dbf5024b7f", ids["m1"]) for line in members["Moving a member to another machine"]]
         check_equal("commands to move a member", network.play(moving), 6)
         check_equal("the members at the end", sorted(line.split(", ")[2] for line in network.run(None, "etcdppctl member list").splitlines()), ["m2", "m3", "m4"])
         check_equal("commands to change an address", network.play(members["Changing the address of a member"]), 5)
@@ -253,31 +274,32 @@ def migrating(settings):
         check_equal("commands before a migration", network.play(page["Before you begin"]), 3)
         check_equal("commands to hold the version", network.play(page["Holding the version"]), 1)
         network.run(None, "etcdppctl put kept yes")
-        for heading, count in (("One member after the other", 5), ("Back to etcd", 5), ("With an empty data directory", 8)):
+        for heading, count in (("Migrating each member", 5), ("Rolling back to etcd", 5), ("Migrating by replacing members", 8)):
             for name in ("m1", "m2", "m3"):
                 check_equal(f"{heading}: commands for {name}", network.play(page[heading], on=name), count)
             hashes = network.run(None, "etcdppctl endpoint hashkv").splitlines()
             check(f"{heading}: all members have the same keys", len(hashes) == 3 and len({line.split(", ", 1)[1] for line in hashes}) == 1, hashes)
             check(f"{heading}: the keys are kept", "yes" in network.run(None, "etcdppctl get kept"))
-        check_equal("commands before a return to etcd 3.6", network.play(page["Back to etcd 3.6"]), 2)
+        check_equal("commands before a return to etcd 3.6", network.play(page["Downgrading the cluster version"]), 2)
         network.run(None, "etcdppctl downgrade cancel")
 
 
 def losing_the_majority(settings):
-    page = sections("lost-majority.md")
+    page, disaster = sections("../runbooks/quorum-loss.md"), sections("../runbooks/disaster-recovery.md")
     with Network("lost") as network:
         network.found("etcdppd", settings)
-        m1, m2, m3 = list(network.machines.values())[:3]
-        for machine in (m1, m2, m3):
-            machine.start("etcdppd", wait=False)
+        m1, m2, m3 = network.start_all()
         network.run(None, "ETCDCTL_ENDPOINTS=10.0.0.1:2379 etcdppctl put kept yes")
         for machine in (m1, m2):
             machine.stop(kill=True)
-        check_equal("commands to bring a member back", network.play(page["Bring members back, if you can"]), 1)
+        check_equal("commands to find the missing members", network.play(page["Check"]), 2)
+        problems = json.loads(network.shell(None, "etcdppctl status -w json 2>/dev/null")[1])["problems"]
+        check_equal("the runbook in JSON", problems[0]["runbook"], "docs/runbooks/quorum-loss.md")
+        check_equal("commands to bring a member back", network.play(page["Restart the missing members"]), 1)
         network.run(None, "ETCDCTL_ENDPOINTS=10.0.0.3:2379 etcdppctl put kept longer")
         for machine in (m1, m2):
             machine.stop(kill=True)
-        check_equal("commands to go on with one member", network.play(page["Go on with one survivor"]), 9)
+        check_equal("commands to go on with one member", network.play(page["Force a new cluster from one survivor"]), 9)
         check("the setting is used once", "FORCE" not in read(m3.settings("etcdppd")))
         check("the survivor has all keys", "longer" in network.run(None, "etcdppctl get kept"))
         for machine in (m1, m2):
@@ -285,19 +307,64 @@ def losing_the_majority(settings):
             network.run(None, f"etcdppctl member add {machine.name} --peer-urls http://10.0.0.{machine.name[1]}:2380")
             machine.start("etcdppd")
         check_equal("the cluster has three members again", network.run(None, "etcdppctl member list").count("started"), 3)
+        check_equal("commands to verify the cluster", network.play(page["Verify"]), 2)
         for machine in (m1, m2, m3):
             machine.stop()
-        check_equal("commands to begin again from a directory", network.play(page["Begin again from the directories that are left"]), 2)
+        check_equal("commands to begin again from a directory", network.play(page["Rebuild from data directories"]), 2)
         check("there is a directory for each new member", all(os.path.isdir(os.path.join(m3.home, f"new/{name}.etcd")) for name in ("m1", "m2", "m3")))
-        check_equal("commands to get the keys of a stopped member", network.play(page["Begin again from a snapshot"]), 3)
+        check_equal("commands to get the keys of a stopped member", network.play(disaster["Restore from a snapshot"]), 3)
         for name in ("m1", "m2", "m3"):
-            check_equal(f"commands to restore {name}", network.play(page["On each machine"], on=name), 3)
-        check_equal("commands to start again", network.play(page["When all have it"]), 5)
+            check_equal(f"commands to restore {name}", network.play(disaster["Restore each member"], on=name), 3)
+        check_equal("commands to start again", network.play(disaster["Start the members"] + disaster["Verify"]), 5)
         check("the keys are kept", "longer" in network.run(None, "ETCDCTL_ENDPOINTS=10.0.0.2:2379 etcdppctl get kept"))
 
 
+def repairing_corruption(settings):
+    page = sections("../runbooks/data-corruption.md")
+    with Network("corruption") as network:
+        network.found("etcdppd", settings)
+        m1, m2, m3 = network.start_all()
+        at_m3 = "ETCDCTL_ENDPOINTS=10.0.0.3:2379 etcdppctl --command-timeout 30s"
+        network.run(None, f"{at_m3} put account account:{VALUE}")
+        m3.stop()
+        spoil(database(f"{m3.root}/var/lib/etcd"), "account")
+        check_equal("commands to repair a database", network.play(page["Check"] + page["Repair corrupt files"] + page["Verify"]), 9)
+        check("the value is repaired", VALUE in network.run(None, f"{at_m3} get account"))
+
+        # m3 diverges: it is restored from a snapshot that has the same revision as the others', but another value.
+        network.run(m3, f"{at_m3} snapshot save rescued.db")
+        for machine in (m1, m2, m3):
+            machine.stop()
+            shutil.rmtree(f"{machine.root}/var/lib/etcd")
+        network.start_all()
+        network.run(m1, f"{at_m3} put account right && {at_m3} snapshot save rescued.db && scp rescued.db 10.0.0.2:")
+        for machine in (m1, m2, m3):
+            machine.stop()
+            network.play(sections("../runbooks/disaster-recovery.md")["Restore each member"], on=machine.name)
+        network.start_all()
+        check_equal("commands to repair a diverged member", network.play(page["Repair a diverged member"] + page["Verify"]), 5)
+        check("m3 has the value of the majority", "right" in network.run(None, f"{at_m3} get account"))
+
+        network.run(None, """curl -sf 10.0.0.1:2379/v3/maintenance/alarm -d '{"action": "ACTIVATE", "alarm": "CORRUPT", "memberID": 1}'""")
+        check_equal("commands to clear the alarm", network.play(page["Clear the CORRUPT alarm"]), 2)
+        network.run(None, f"{at_m3} put writable again")
+
+
+def tuning(settings):
+    page = sections("../runbooks/slow-disks-and-tuning.md")
+    with Network("tuning") as network:
+        network.found("etcdppd", settings)
+        m1 = network.start_all()[0]
+        check_equal("commands to find a slow disk", network.play(page["Check"]), 3)
+        network.run(m1, "mkdir /var/lib/etcd/ssd")
+        check_equal("commands to move the WAL", network.play(page["Move the WAL to a dedicated disk"] + page["Verify"]), 6)
+        left = network.run(m1, "ls /var/lib/etcd/member")
+        check("the member uses the moved WAL, and needed no repair", "wal" not in left and "damaged" not in left, left)
+        check_equal("commands to raise the timeouts", network.play(page["Raise the Raft timeouts"] + page["Verify"]), 3)
+
+
 def turning_tls_on(settings):
-    page, names = sections("security.md"), ("m1", "m2", "m3")
+    page, names = sections("security.md") | sections("../runbooks/certificate-rotation.md"), ("m1", "m2", "m3")
     with Network("tls") as network:
         def on_each(heading, count):
             for name in names:
@@ -312,23 +379,25 @@ def turning_tls_on(settings):
             network.machines[name].start("etcdppd", wait=False)
         network.run(None, "ETCDCTL_ENDPOINTS=10.0.0.1:2379 etcdppctl --command-timeout 30s put kept yes")
         network.environment["ETCDCTL_COMMAND_TIMEOUT"] = "60s"  # on a busy machine, an election may follow a restart
-        check_equal("commands to make the authority", network.play(page["Making the authority"]), 2)
-        on_each("Giving a member its certificate", 3)
+        check_equal("commands to make the authority", network.play(page["Creating a CA"]), 2)
+        on_each("Issuing member certificates", 3)
         network.run(None, "openssl verify -x509_strict -CAfile ca.pem member.pem operator.pem")  # as Python 3.13 does
-        on_each("Turning TLS on", 5)
-        check_equal("commands to move the clients", network.play(page["Move the clients"]), 5)
-        on_each("Close the plain ports", 4)
+        on_each("Enabling TLS", 5)
+        check_equal("commands to move the clients", network.play(page["Switching the clients to TLS"]), 5)
+        on_each("Disabling plaintext connections", 4)
         check("no plain URL is left", "http:" not in network.run(None, "etcdppctl member list"))
         refused("a client without TLS", 'env -i "$(command -v etcdppctl)" --endpoints 10.0.0.1:2379 --command-timeout 60s get kept', "the member speaks TLS")
 
+        on_each("Check", 2)
         network.run(None, "cp operator.pem old-operator.pem")
         processes = [network.machines[name].process for name in names]
-        check_equal("commands to make a new authority", network.play(page["Replacing the authority"]), 4)
-        on_each("Trust both", 2)
-        on_each("Giving a member its certificate", 3)
-        network.run(None, steps(page["Making the authority"])[1][1])
+        check_equal("commands to make a new authority", network.play(page["Rotate the CA"]), 4)
+        on_each("Trust both CAs", 2)
+        on_each("Renew a member certificate", 3)
+        check_equal("commands to renew a client", network.play(page["Renew a client certificate"]), 1)
         network.run(None, "openssl verify -x509_strict -CAfile ca.pem member.pem operator.pem")
-        on_each("Trust only the new one", 2)
+        on_each("Remove the old CA", 2)
+        check_equal("commands to verify the rotation", network.play(page["Verify"]), 2)
         check("no member was restarted", all(process.poll() is None for process in processes))
         refused("the old client", "ETCDCTL_CERT=old-operator.pem ETCDCTL_KEY=old-operator.pem etcdppctl get kept", "--cert")
         refused("the old authority", "ETCDCTL_CACERT=old-ca.pem etcdppctl get kept", "unknown authority")
@@ -340,7 +409,7 @@ def turning_tls_on(settings):
         refused("a client without a user", "etcdppctl get kept", "user name is empty")
         refused("a foreign key", 'etcdppctl --user "shop:$(cat shop.password)" get kept', "permission denied")
         network.run(None, "mv root.password lost.password")
-        check_equal("commands to replace a lost password", network.play(page["A lost root password"]), 2)
+        check_equal("commands to replace a lost password", network.play(page["Resetting the root password"]), 2)
         network.run(network.machines["m1"], "scp root.password desk:")
         network.run(None, 'etcdppctl --user "root:$(cat root.password)" user list')
         refused("the lost password", 'etcdppctl --user "root:$(cat lost.password)" get kept', "authentication failed")
@@ -348,7 +417,7 @@ def turning_tls_on(settings):
 
 def main():
     settings = re.search(r"^```sh\n# /etc/default/etcdppd on m1\n(.*?)^```", read(os.path.join(PAGES, "cluster.md")), re.M | re.S)[1]
-    tests = [running_and_replacing, losing_the_majority, turning_tls_on]
+    tests = [running_and_replacing, losing_the_majority, repairing_corruption, tuning, turning_tls_on]
     if etcd_tools():
         tests.append(migrating)
     else:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs every command of docs/operations/go-back.md, and compares what it prints.
+"""Runs every command of docs/runbooks/point-in-time-recovery.md on an archive as backup.md sets it up, and compares what it prints.
 
 usage: go_back_page.py <etcdppctl> <etcdppd>          (mvccdump is expected beside etcdppd)
 
@@ -20,7 +20,7 @@ from moments import await_archived
 from page import pattern, steps
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
-PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "operations", "go-back.md")
+DOCS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs")
 WORK = tempfile.mkdtemp(prefix="etcdpp-go-back-page-")
 PLACES = {place: WORK + place for place in ("/var/lib/etcd", "/var/backups", "/etc/default", "/etc/systemd/system")}
 # Only root can give files away, and only to a user that exists.
@@ -78,7 +78,8 @@ def main():
         pass
     page = Page()
     try:
-        commands = steps(read(PAGE))
+        setup = read(f"{DOCS}/operations/backup.md").split("## Saving a snapshot")[0]
+        commands = steps(setup + read(f"{DOCS}/runbooks/point-in-time-recovery.md"))
         for command, expected in commands:
             if command.startswith("systemctl "):
                 page.systemctl(command.split()[1])

@@ -129,6 +129,7 @@ def find_stopped_member(browser, name):
     follow(browser, ".tabs a", "Cluster")
     shows(browser, ".member.bad h3", name)
     shows(browser, ".findings .notice.bad", name)
+    shows(browser, ".findings .notice.bad", "Runbook: docs/")
     check_equal("only the stopped member is marked", browser.texts(".member.bad .badge"), ["no answer"])
     picture(browser, "stopped")
 

@@ -1,12 +1,15 @@
 #include "findings.h"
 
 #include <algorithm>
+#include <cctype>
 #include <fstream>
 #include <functional>
 #include <random>
 #include <set>
 
 #include <doctest/doctest.h>
+
+#include "reports/runbook.h"
 
 namespace etcdpp::ctl {
 namespace {
@@ -348,17 +351,23 @@ bool begins_like(std::string_view text, std::string_view pattern) {
   }
 }
 
-/// The rows "| first words | `id` | …" of the manual.
-std::map<std::string, std::string> first_words_in_manual() {
-  std::ifstream page("docs/operations/troubleshooting.md");
-  REQUIRE_MESSAGE(page.is_open(), "the test runs in the root of the repository");
-  std::map<std::string, std::string> words;
+/// The message in the row "| message | `id` | …" of the page or section that the finding links to. Empty if the row
+/// is not there.
+std::string message_in_runbook(FindingId id) {
+  const std::string link = runbook_of(id), path = link.substr(0, link.find('#'));
+  std::ifstream page(path);
+  REQUIRE_MESSAGE(page.is_open(), path, " is missing, or the test does not run in the root of the repository");
+  std::string section;
   for (std::string line; std::getline(page, line);) {
-    const std::size_t id = line.find(" | `"), end = line.find("` |");
-    if (line.starts_with("| ") && id == line.find(" | ") && id < end && end != std::string::npos)
-      words[line.substr(id + 4, end - id - 4)] = line.substr(2, id - 2);
+    if (line.starts_with('#')) {
+      section = path + "#";
+      for (const unsigned char c : line.substr(line.find(' ') + 1))
+        section += c == ' ' ? '-' : static_cast<char>(std::tolower(c));
+    }
+    const std::size_t end = line.find(" | `" + std::string(id.text()) + "` |");
+    if (end != std::string::npos && (link == path || link == section)) return line.substr(2, end - 2);
   }
-  return words;
+  return {};
 }
 
 bool destroys(const std::string& command) {
@@ -387,18 +396,16 @@ TEST_CASE("findings: each trouble brings about its findings and commands, and no
   }
 }
 
-TEST_CASE("findings: the manual has each finding by its first words, and no other") {
-  const auto manual = first_words_in_manual();
+TEST_CASE("findings: each finding links to a runbook that quotes its first words") {
   std::set<std::string_view> seen;
   for (const Trouble& trouble : all_troubles()) {
     for (const Finding& finding : with(trouble.cause).findings) {
       seen.insert(finding.id.text());
-      const auto row = manual.find(std::string(finding.id.text()));
-      CHECK_MESSAGE((row != manual.end() && begins_like(finding.what, row->second)), finding.what);
+      const std::string message = message_in_runbook(finding.id);
+      CHECK_MESSAGE((!message.empty() && begins_like(finding.what, message)), finding.what);
     }
   }
   for (const std::string_view id : kFindingIds) CHECK_MESSAGE(seen.contains(id), "no trouble shows ", std::string(id));
-  CHECK(manual.size() == kFindingIds.size());
 }
 
 TEST_CASE("findings: whatever keeps whomever from the members, nothing destructive is advised, and nothing is well") {

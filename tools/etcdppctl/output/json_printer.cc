@@ -4,6 +4,7 @@
 #include <etcdpp/base/rfc3339.h>
 
 #include "printer.h"
+#include "reports/runbook.h"
 #include "text/go_text.h"
 #include "text/message_json.h"
 
@@ -147,7 +148,8 @@ class JsonPrinter final : public Printer {
     const std::string problems = array(report.findings, [](const Finding& finding) {
       Object problem;
       problem.text("id", std::string(finding.id.text())).raw("subjects", array(finding.subjects, json_quote));
-      return problem.text("what", finding.what).raw("commands", array(finding.commands, json_quote)).str();
+      problem.text("what", finding.what).raw("commands", array(finding.commands, json_quote));
+      return problem.text("runbook", runbook_of(finding.id)).str();
     });
     return line(Object().text("cluster", ctl::hex(report.cluster_id)).raw("members", members).raw("problems", problems).raw("notes", array(report.notes, json_quote)).str());
   }

@@ -8,6 +8,7 @@
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/human_bytes.h>
 
+#include "runbook.h"
 #include "text/go_text.h"
 
 namespace etcdpp::ctl {
@@ -233,6 +234,7 @@ std::string findings_text(const ClusterReport& report) {
   for (std::size_t i = 0; i < report.findings.size(); ++i) {
     text += "\n" + std::to_string(i + 1) + ". " + base::printable(report.findings[i].what) + "\n";
     for (const std::string& command : report.findings[i].commands) text += "     " + command + "\n";
+    text += "   Runbook: " + runbook_of(report.findings[i].id) + "\n";
   }
   return text;
 }
