@@ -159,7 +159,9 @@ func compareWAL(t *testing.T, subject, reference *member) {
 	differences := 0
 	for i := range min(len(mine.entries), len(theirs.entries)) {
 		a, b := mine.entries[i], theirs.entries[i]
-		x, y := decode(t, a, myLeases), decode(t, b, theirLeases)
+		// etcd logs the unknown fields of a request, and we must not (docs/formats/log-entries.md).
+		x := decode(t, a, myLeases, proto.UnmarshalOptions{})
+		y := decode(t, b, theirLeases, proto.UnmarshalOptions{DiscardUnknown: true})
 		same := a.GetIndex() == b.GetIndex() && a.GetTerm() == b.GetTerm() && a.GetType() == b.GetType() &&
 			// Ours always has its type, since etcd's own dump tool falls over without (docs/formats/wal.md).
 			a.Type != nil && bytes.Equal(a.Data, nil) == bytes.Equal(b.Data, nil) && proto.Equal(x, y)
@@ -194,7 +196,7 @@ func name(names map[int64]int64, id int64) int64 {
 }
 
 // decode an entry and clear the ids that each server makes up.
-func decode(t *testing.T, e *raftpb.Entry, leases map[int64]int64) proto.Message {
+func decode(t *testing.T, e *raftpb.Entry, leases map[int64]int64, options proto.UnmarshalOptions) proto.Message {
 	t.Helper()
 	if e.GetType() == raftpb.EntryType_EntryConfChange {
 		change := &raftpb.ConfChange{}
@@ -207,7 +209,7 @@ func decode(t *testing.T, e *raftpb.Entry, leases map[int64]int64) proto.Message
 		return change
 	}
 	request := &pb.InternalRaftRequest{}
-	if err := proto.Unmarshal(e.Data, request); err != nil {
+	if err := options.Unmarshal(e.Data, request); err != nil {
 		t.Fatalf("request at index %d: %v", e.GetIndex(), err)
 	}
 	if request.Header.GetID() != 0 {
