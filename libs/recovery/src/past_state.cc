@@ -18,6 +18,10 @@ bool is_at(const server::Replay& replay, const PastTarget& target) {
   return target.revision ? replay.revision() >= *target.revision : target.index && replay.index() >= *target.index;
 }
 
+bool is_beyond(const server::Replay& replay, const PastTarget& target) {
+  return target.revision ? replay.revision() > *target.revision : replay.index() > *target.index;
+}
+
 /// Whether the target can be on this way, as far as its beginning tells. A database may have applied entries behind the one that made its
 /// revision, so it comes before that revision only if its own one is lower.
 bool begins_before(const Way& way, const PastTarget& target) {
@@ -123,8 +127,10 @@ base::Result<PastPoint> PastStates::make_rows(const PastTarget& target, exchange
 base::Result<PastPoint> PastStates::reach(const PastTarget& target, const std::function<base::Result<>(server::Replay&)>& then) {
   raft::Index tried = 0;
   const auto try_way = [&](const Way& way) -> base::Result<std::optional<PastPoint>> {
-    tried = std::max(tried, way.end());
     ETCDPP_ASSIGN(const auto replay, follow(way, target));
+    // A running member has committed to this database since it was examined.
+    if (is_beyond(*replay, target)) return std::optional<PastPoint>();
+    tried = std::max(tried, way.end());
     if (!is_at(*replay, target)) return std::optional<PastPoint>();
     ETCDPP_TRY(then(*replay));
     return std::optional(PastPoint{replay->index(), replay->revision(), way});

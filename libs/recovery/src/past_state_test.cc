@@ -149,4 +149,16 @@ TEST_CASE("past states: of a long archive, only the part around the wanted state
   CHECK(f.history.members.at(0).databases.empty());
 }
 
+TEST_CASE_FIXTURE(PastFixture, "past states: a database that moves beyond the target meanwhile is not used") {
+  write_log("log", 1, 30);
+  const std::string live = path + "/log/" + wal::archived_database_name(5);
+  REQUIRE(states({"log"}).make({.index = 5}, live));
+  REQUIRE(states({"log"}).make({.index = 25}, path + "/later.db"));
+  PastStates examined = states({"log"});
+  REQUIRE(examined.make({.index = 15}, "").value().way.begin.index == 5);
+  std::filesystem::rename(path + "/later.db", live);
+  CHECK(examined.make({.index = 15}, "").value().index == 15);
+  CHECK(examined.make({.revision = revision_at(15)}, "").value().revision == revision_at(15));
+}
+
 }  // namespace etcdpp::recovery

@@ -49,7 +49,7 @@ struct History {
 
 /// Looks at archives, data directories, log directories and databases, in any mixture. `etcdppctl restore` begins with this.
 ///
-/// Everything is only read. A member may be running: its log is read to its current end, and its database is left out. If a member has
+/// Everything is only read. A member may be running: its log is read to its current end, and its database is left out if it changes meanwhile. If a member has
 /// started over without its data, only the chapters that it has archived since then count. To use an older chapter, pass its own path.
 /// If a data directory or a log is among the paths, and an archive has chapters of its cluster, those of other clusters are left out.
 /// `scratch` is a directory of the caller, as for survey(). kNeeded makes symbolic links in it, so it must then be on a real disk.
