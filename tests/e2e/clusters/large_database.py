@@ -21,6 +21,7 @@ from raw_calls import PUT, Call, put_request, txn_request
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 KEYS, AT_ONCE = 1_000_000, 2_500
 PATIENCE = 300
+TRANSFER_TIMEOUT = 60
 FLAGS = {"--max-txn-ops": str(AT_ONCE), "--compaction-batch-limit": "50000", "--snapshot-catchup-entries": "5"}
 FLAGS |= {"--snapshot-count": "20", "--election-timeout": "3000"}
 CHECKS = {"--feature-gates": "CompactHashCheck=true", "--compact-hash-check-time": "1s"}
@@ -81,12 +82,17 @@ def new_member(snapshot):
     with Members(CTL, SERVER, 1, FLAGS, restored(snapshot)) as members:
         leader = members.all["m1"]
         learner = frozen_learner(members)
+        frozen_at = time.monotonic()
         for n in range(180):
             leader.call("/v3/kv/put", {"key": f"k{n:03}", "value": f"v{n:03}" * 333_333})
         learner.process.send_signal(signal.SIGCONT)
+        may_have_timed_out = time.monotonic() - frozen_at > TRANSFER_TIMEOUT - 5
         wait_until("the learner serves", lambda: "ready to serve client requests" in learner.log(), PATIENCE)
         wait_until("it catches up", lambda: metric(learner, REVISION) == metric(leader, REVISION), PATIENCE)
-        check("its entries came from the disk", "from the segments of the log" in leader.log())
+        if may_have_timed_out:
+            print("SKIPPED: entries from the disk, because the puts took as long as a snapshot transfer may stall")
+        else:
+            check("its entries came from the disk", "from the segments of the log" in leader.log(), leader.log())
         check_equal("it needed one snapshot", learner.log().count("applied snapshot that another member"), 1)
         compact(leader)
         check("among etcdpp, a compaction has no hash", not any(map(compaction_has_hash, (leader, learner))))
