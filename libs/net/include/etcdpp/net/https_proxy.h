@@ -19,7 +19,7 @@ struct HttpsProxy {
 
 /// Chooses the proxy, or none, for the https requests that any HttpClient of `thread` sends from now on. It is meant
 /// for callers that have a thread of their own. The proxy has ClientTimeouts::connect to accept the connection, and 10
-/// s to open the tunnel. Threads: only `thread`.
+/// s to open the tunnel. Threads: only `thread`. This header is internal, and may change.
 void set_https_proxy(IoThread& thread, std::optional<HttpsProxy> proxy);
 
 }  // namespace etcdpp::net

@@ -27,7 +27,7 @@ class Preallocator {
   Preallocator(base::Env& env, std::string directory, std::uint64_t segment_size);
   Preallocator(const Preallocator&) = delete;
   Preallocator& operator=(const Preallocator&) = delete;
-  /// Removes a file that nobody took.
+  /// Removes a file that nobody took, unless the disk is too full to allocate it again.
   ~Preallocator();
 
   /// Measures how fast this disk syncs blocks that are only allocated, and blocks that contain written zeros. Some file
