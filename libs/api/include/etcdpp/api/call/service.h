@@ -41,7 +41,7 @@ class Service {
     call.reply(std::move(bytes));
   }
 
-  /// Proposes the client's own bytes in the name of `caller`, and answers with the applied response under this member's header.
+  /// Proposes the request, canonically encoded, in the name of `caller`, and answers with the applied response under this member's header.
   template <typename Response>
   void propose(net::CallRef call, const Caller& caller, RequestField field, std::string_view request) {
     propose_then(std::move(call), caller, field, request, [this](net::GrpcCall& answered, base::Result<ResponseMessage> applied) {

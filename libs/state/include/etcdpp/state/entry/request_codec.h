@@ -49,7 +49,7 @@ enum class RequestField : std::uint32_t {
 };
 
 /// Encodes an InternalRaftRequest with one request and its header, in the order of the fields. The bytes of the request
-/// are copied once, as the client sent them, into the buffer for the log and the other members.
+/// are copied once, unchanged, into the buffer for the log and the other members.
 base::SharedBytes encode_request(RequestField field, std::string_view request, const RequestHeader& header);
 
 /// The limit for nested transactions, including the outermost one. A deeper one from a client gets the error about too
