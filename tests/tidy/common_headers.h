@@ -1,7 +1,7 @@
 #pragma once
 
 // The headers of other projects that take the most time to read. The checks of this folder precompile them once.
-// <iomanip> declares std::quoted. Newer standard libraries include it from <chrono>, so our code must compile beside it.
+// Newer standard libraries include <iomanip> from <chrono>, so our code must compile beside its std::quoted.
 
 #include <etcdserverpb/raft_internal.pb.h>
 #include <etcdserverpb/rpc.pb.h>

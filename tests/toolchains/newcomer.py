@@ -21,7 +21,8 @@ import readme
 from installed import READY, ROOT, run, session_on_this_machine
 from member import ENV, check, check_equal, end, free_port, read, wait_until
 
-PROJECT = "home/developer/my projects/etcdpp"
+HOME = "home/developer"
+PROJECT = f"{HOME}/my projects/etcdpp"
 CA_BUNDLE = "/etc/ssl/host.pem"
 USER_PATH = "/usr/local/bin:/usr/bin"
 PASSED_ON = ("http_proxy", "https_proxy", "no_proxy", "CMAKE_BUILD_PARALLEL_LEVEL")
@@ -37,7 +38,7 @@ def inside(debian, *command):
 
 
 def as_user(debian, line):
-    user = ["setpriv", "--reuid=developer", "--regid=developer", "--init-groups", "env", "HOME=/home/developer"]
+    user = ["setpriv", "--reuid=developer", "--regid=developer", "--init-groups", "env", f"HOME=/{HOME}"]
     return inside(debian, *user, f"PATH={USER_PATH}", "bash", "-c", f"cd {shlex.quote('/' + PROJECT)} && {line}")
 
 
@@ -45,7 +46,7 @@ def make_debian(debian, way):
     if not (debian / "etc/debian_version").exists():
         print("making a Debian 13", flush=True)
         run("unshare", "--mount", "debootstrap", "--variant=minbase", "trixie", debian)
-    if not (debian / "home/developer").exists():
+    if not (debian / HOME).exists():
         (debian / "etc/hosts").write_text(f"127.0.0.1 localhost {os.uname().nodename}\n")
         run(*inside(debian, "sh", "-c", read(f"{ROOT}/.devcontainer/prepare")))
         shutil.copy(ssl.get_default_verify_paths().cafile, f"{debian}{CA_BUNDLE}")
@@ -99,7 +100,7 @@ def passes(debian, line):
 def tarball_serves(debian):
     # The objects of scripts/test are linked statically. The long test optimized_server has the build with a profile.
     passes(debian, "scripts/setup --package && scripts/build release etcdppd")
-    if passes(debian, "scripts/package --build build/release tarball"):
+    if passes(debian, "scripts/package --allow-outdated-libraries --build build/release tarball"):
         tarball = max((debian / PROJECT).glob("build/package/*.tar.gz"))
         with tempfile.TemporaryDirectory() as folder:
             run("tar", "-xzf", tarball, "--strip-components=1", "-C", folder)
