@@ -52,7 +52,8 @@ struct StreamPair {
                                          CertificateRole::kServer, "");
     client->begin(tls->state().files.present());
     server->begin(tls->state().files.present());
-    for (int flight = 0; flight < 3; ++flight) {
+    // A step makes only a few reads, and the versions of OpenSSL differ in how many they need.
+    for (int step = 0; step < 20; ++step) {
       client->shake_hands();
       server->shake_hands();
     }
