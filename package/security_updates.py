@@ -22,7 +22,7 @@ def offers(components: list[Component], architecture: str) -> list[tuple[str, st
         if "-security" not in run("apt-get", *apt.options, "indextargets", "--format=$(RELEASE)"):
             sys.exit(
                 f"package: apt got no list of security updates for {architecture}, so the libraries cannot be checked. "
-                f"Check the network, and that /etc/apt names bookworm-security. Or pass {ALLOW}."
+                f"Check the network, and that /etc/apt names Debian's security suite. Or pass {ALLOW}."
             )
         listed = run("apt-cache", *apt.options, "madison", *(component.name for component in components))
     rows = ([field.strip() for field in line.split("|")] for line in listed.splitlines())
