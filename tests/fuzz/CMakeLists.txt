@@ -21,14 +21,14 @@ etcdpp_add_fuzz_target(trace_parent SOURCE trace_parent.cc LIBRARIES base keys n
 # Only one file of the console is needed, and the whole library takes long to compile.
 etcdpp_add_fuzz_target(readable SOURCE readable.cc LIBRARIES base DEPS etcdpp::inspect SECONDS 1)
 if(TARGET fuzz_readable)
-  target_sources(fuzz_readable PRIVATE "${CMAKE_SOURCE_DIR}/libs/console/src/readable.cc")
-  target_include_directories(fuzz_readable PRIVATE "${CMAKE_SOURCE_DIR}/libs/console/src")
+  target_sources(fuzz_readable PRIVATE "${CMAKE_SOURCE_DIR}/libs/inspect/console/src/readable.cc")
+  target_include_directories(fuzz_readable PRIVATE "${CMAKE_SOURCE_DIR}/libs/inspect/console/src")
 endif()
 etcdpp_add_fuzz_target(packed_streams SOURCE packed_streams.cc LIBRARIES base packing SEEDS tests/fuzz/packed_streams SECONDS 1 MAX_SIZE 512)
 etcdpp_add_fuzz_target(s3_texts SOURCE s3_texts.cc LIBRARIES base packing DEPS PkgConfig::expat nlohmann_json::nlohmann_json SEEDS tests/fuzz/s3_texts SECONDS 1 MAX_SIZE 1024)
 # The parsers need nothing of the network.
 if(TARGET fuzz_s3_texts)
-  set(objects "${CMAKE_SOURCE_DIR}/libs/objects")
+  set(objects "${CMAKE_SOURCE_DIR}/libs/backup/objects")
   target_sources(fuzz_s3_texts PRIVATE "${objects}/src/errc.cc"
     "${objects}/src/s3/addresses.cc" "${objects}/src/s3/answers.cc" "${objects}/src/s3/profile.cc" "${objects}/src/s3/xml.cc"
     "${objects}/src/s3/credential_json.cc" "${objects}/src/s3/proxy.cc" "${objects}/src/s3/text.cc")
@@ -38,7 +38,7 @@ endif()
 etcdpp_add_fuzz_target(archive_objects SOURCE archive_objects.cc LIBRARIES base raft proto wal packing DEPS etcdpp_test_support fmt::fmt
   SEEDS tests/fuzz/archive_objects.txt SECONDS 1 MAX_SIZE 512)
 if(TARGET fuzz_archive_objects)
-  set(archive "${CMAKE_SOURCE_DIR}/libs/archive")
+  set(archive "${CMAKE_SOURCE_DIR}/libs/backup/archive")
   target_sources(fuzz_archive_objects PRIVATE "${archive}/src/names.cc" "${archive}/src/piece.cc")
   target_include_directories(fuzz_archive_objects PRIVATE "${archive}/include" "${archive}/src")
   set_target_properties(fuzz_archive_objects PROPERTIES UNITY_BUILD ON)

@@ -8,22 +8,29 @@ import os
 import re
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.M)
-SOURCE_ROOT = re.compile(r"libs/\w+/src|(tools|tests|bench)/\w+")
-PUBLIC_ROOT = re.compile(r"libs/\w+/include/etcdpp/\w+")
+# A library is in libs/<name>, or in libs/<group>/<name>.
+LIBRARY = re.compile(r"libs/(?:\w+/)??(\w+)(?=/(?:src|include|nemesis|transcript)/)")
+SOURCE_ROOT = re.compile(r"libs/(\w+/)??\w+/src|(tools|tests|bench)/\w+")
+PUBLIC_ROOT = re.compile(r"(libs/[\w/]+)/include/etcdpp/\w+")
+
+
+def libraries(names):
+    """The folder of each library that has one of these files."""
+    return {found[1]: found[0] for found in map(LIBRARY.match, names) if found}
 
 
 def is_test(name):
     return bool(re.search(r"_test\.cc$|_testing\.(h|cc)$|/test_\w+\.(h|cc)$", name))
 
 
-def included_files(tree, name):
+def included_files(tree, homes, name):
     """The files of the tree that this file includes."""
     root = SOURCE_ROOT.match(name)
     for mark, path in INCLUDE.findall(tree[name]):
         if mark == '"':
             folders = [os.path.dirname(name), *([root.group(0)] if root else [])]
         else:
-            folders = [f"libs/{path.split('/')[1]}/include"] if path.startswith("etcdpp/") else []
+            folders = [f"{homes.get(path.split('/')[1])}/include"] if path.startswith("etcdpp/") else []
         candidates = (os.path.normpath(f"{folder}/{path}") for folder in folders)
         if found := next((candidate for candidate in candidates if candidate in tree), None):
             yield found
@@ -34,7 +41,7 @@ def folder_of(name):
     folder = os.path.dirname(name)
     public = PUBLIC_ROOT.match(folder)
     if public and public.end() < len(folder):
-        return f"libs/{name.split('/')[1]}/src{folder[public.end() :]}"
+        return f"{public[1]}/src{folder[public.end() :]}"
     return folder
 
 
@@ -83,6 +90,7 @@ def problems(tree, out_of_reach):
             if path.startswith("../"):
                 yield f"{name}: the include of {path} climbs out of its folder; name it from the top of the sources"
     product = [name for name in sources if name.startswith(("libs/", "tools/")) and not is_test(name)]
-    includes = {name: list(included_files(tree, name)) for name in product}
+    homes = libraries(sources)
+    includes = {name: list(included_files(tree, homes, name)) for name in product}
     yield from cycles_of_folders(includes)
     yield from reached_too_far(includes, out_of_reach)

@@ -122,7 +122,7 @@ def clang_tidy(files):
     Version 22 is several times as fast as 19, because it leaves the system's headers alone."""
     version = 22 if shutil.which("clang-tidy-22") else 19
     program, flags_of, groups = installed(f"clang-tidy-{version}"), compile_flags(), {}
-    public = tuple(f"-I{folder}" for folder in sorted(glob.glob(f"{ROOT}/libs/*/include")))
+    public = tuple(f"-I{folder}" for folder in sorted(glob.glob(f"{ROOT}/libs/**/include", recursive=True)))
     for path in files:
         nearest = path if path in flags_of else max(flags_of, key=lambda s: len(os.path.commonprefix([s, path])))
         # What tests/install and this folder have is not a part of the build.

@@ -8,6 +8,7 @@ read as one file, without compiling them.
 Exit code: 0 clean, 1 problems, 77 there is no clang that knows C++23's library.
 """
 
+import glob
 import os
 import re
 import subprocess
@@ -83,7 +84,7 @@ def main():
     if not compiler:
         print(f"SKIPPED: the locks are not checked: no clang {OLDEST} or newer in PATH (Debian: clang-{OLDEST})")
         sys.exit(77)
-    rooms = sorted(room for room in os.listdir(f"{root}/libs") if os.path.isdir(f"{root}/libs/{room}/src"))
+    rooms = sorted(map(os.path.dirname, glob.glob("**/src", root_dir=f"{root}/libs", recursive=True)))
     flags = ["-std=c++23", "-Wno-everything", "-Werror=thread-safety", "-DETCDPP_CHECK_LOCKS"]
     flags += [part for folder in generated for part in ("-isystem", folder)]
     flags += ["-include-pch", units.precompiled(compiler, flags, first=[f"{HERE}/checked_mutex.h"])]

@@ -63,8 +63,8 @@ ROOMS["server"] = ROOMS["api"] | {"api", "gateway", "tracing", "scrub"}
 
 # What a folder must not include, not even through other headers, and why. Tests may.
 OUT_OF_REACH = {
-    "libs/api": ("libs/member/include/etcdpp/member/member.h", "a service gets the ports of a member, not the member"),
-    "tools/etcdppctl": ("libs/(member|peering|api|server)/.*", "etcdppctl does not link the server"),
+    "libs/server/api": ("libs/server/member/include/etcdpp/member/member.h", "a service gets the ports of a member, not the member"),
+    "tools/etcdppctl": ("libs/server/(member|peering|api|include)/.*", "etcdppctl does not link the server"),
 }
 
 # Third-party headers, and the folders that may include them. "tests" and "tools" may include any but where it is said.
@@ -74,12 +74,12 @@ FOREIGN = {
     "gRPC": (r"grpc(pp)?/|.*\.grpc\.pb\.h", ("libs/client/src", "tests", "bench")),
     "protobuf": (r"google/protobuf/|.*\.pb\.h",
                  ("libs/proto", "libs/audit/src", "libs/auth", "libs/wal/src", "libs/inspect/src", "libs/gateway/src", "libs/proxy/src", "libs/client", "tools", "tests", "bench",
-                  "libs/recovery/src", "libs/query", "libs/state", "libs/datadir/src", "libs/member", "libs/peering", "libs/api", "libs/server/src")),
-    "a JSON library": (r"nlohmann/", ("libs/inspect/src", "libs/config/src", "libs/kubernetes/src", "libs/console/src", "tools", "tests", "bench",
-                                      "libs/credentials/src", "libs/proxy/src", "libs/repair/src", "libs/state/src", "libs/peering/src", "libs/api/src", "libs/objects/src")),
+                  "libs/recovery/src", "libs/server/query", "libs/server/state", "libs/server/datadir/src", "libs/server/member", "libs/server/peering", "libs/server/api", "libs/server/src")),
+    "a JSON library": (r"nlohmann/", ("libs/inspect/src", "libs/config/src", "libs/kubernetes/src", "libs/inspect/console/src", "tools", "tests", "bench",
+                                      "libs/credentials/src", "libs/proxy/src", "libs/repair/src", "libs/server/state/src", "libs/server/peering/src", "libs/server/api/src", "libs/backup/objects/src")),
     "CLI11": (r"CLI/", ("tools", "tests", "bench")),
-    "zstd": (r"zstd\.h", ("libs/packing/src",)),
-    "Expat": (r"expat\.h", ("libs/objects/src",)),
+    "zstd": (r"zstd\.h", ("libs/backup/packing/src",)),
+    "Expat": (r"expat\.h", ("libs/backup/objects/src",)),
     "libyaml": (r"yaml\.h", ("libs/config/src", "tests")),
 }
 
@@ -130,14 +130,14 @@ def under(name, folders):
 
 
 def is_public_header(name):
-    return bool(re.match(r"libs/\w+/include/.*\.h$", name))
+    return bool(re.match(r"libs/[\w/]+/include/.*\.h$", name))
 
 
 def check_includes(tree):
     for name, text in tree.items():
         if not name.endswith((".h", ".cc")):
             continue
-        room = name.split("/")[1] if name.startswith("libs/") else None
+        room = layers.LIBRARY.match(name)[1] if name.startswith("libs/") else None
         for match in INCLUDE.finditer(text):
             included, line = match.group(1), line_of(text, match.start())
             ours = re.match(r"etcdpp/(\w+)/", included)
@@ -285,8 +285,8 @@ def self_test():
         "docs/B.md": "`Wal::sync`, `step()`\n",
         "libs/mvcc/src/index/i.h": '#pragma once\n#include "watch/w.h"\n',
         "libs/mvcc/src/watch/w.h": "#pragma once\n",
-        "libs/member/include/etcdpp/member/member.h": "#pragma once\n",
-        "libs/peering/include/etcdpp/peering/p.h": "#pragma once\n#include <etcdpp/member/member.h>\n",
+        "libs/server/member/include/etcdpp/member/member.h": "#pragma once\n",
+        "libs/server/peering/include/etcdpp/peering/p.h": "#pragma once\n#include <etcdpp/member/member.h>\n",
         "libs/wal/src/wal.cc": "void Wal::sync() { step(); }\n",
     }
     offences = {
@@ -295,7 +295,7 @@ def self_test():
         "is not in the list of rooms": ("libs/misc/src/a.cc", "\n"),
         "include each other": ("libs/mvcc/src/watch/w.cc", '#include "index/i.h"\n'),
         "climbs out of its folder": ("libs/mvcc/src/index/j.cc", '#include "../watch/w.h"\n'),
-        "not the member": ("libs/api/src/s.cc", "#include <etcdpp/peering/p.h>\n"),
+        "not the member": ("libs/server/api/src/s.cc", "#include <etcdpp/peering/p.h>\n"),
         "does not link the server": ("tools/etcdppctl/c.cc", "#include <etcdpp/member/member.h>\n"),
         "LMDB": ("libs/mvcc/src/c.cc", "#include <lmdb.h>\n"),
         "w.h:2: protobuf": ("libs/wal/include/etcdpp/wal/w.h", "#pragma once\n#include <walpb/record.pb.h>\n"),
@@ -332,9 +332,8 @@ def check_headers(root, compiler, units, folders):
     opening = {match.group(1) for name, text in tree.items() if name.endswith(".cc") and (match := INCLUDE.search(text))}
     public = [name for name in tree if is_public_header(name)]
     headers = [name for name in public if name.split("/include/", 1)[1] not in opening]
-    rooms = sorted({name.split("/")[1] for name in public})
     flags = ["-std=c++23", "-fsyntax-only", "-Wall", "-Wextra", "-Werror"]
-    flags += [f"-I{root}/libs/{room}/include" for room in rooms]
+    flags += [f"-I{root}/{home}/include" for home in layers.libraries(public).values()]
     flags += [argument for folder in folders for argument in ("-isystem", folder)]
 
     def compile_alone(name):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the tests of libs/objects/src/store_test.cc on a directory and on a bucket of a real MinIO.
+"""Runs the tests of libs/backup/objects/src/store_test.cc on a directory and on a bucket of a real MinIO.
 
 usage: both_stores.py <etcdppctl> <etcdppd>          (objects_test is expected beside them)
 """

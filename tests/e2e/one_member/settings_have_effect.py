@@ -57,9 +57,9 @@ def fields():
 
 
 def readers():
-    files = [path for path in LIBS.glob("*/src/**/*.cc") if CONFIG not in path.parents]
+    files = [path for path in LIBS.glob("**/src/**/*.cc") if CONFIG not in path.parents]
     texts = [path.read_text() for path in files if not path.stem.endswith("_test") and path.stem != "metrics_page"]
-    texts.append(re.sub(r"gate\(.*", "", (LIBS / "api/src/http/metrics_page.cc").read_text()))
+    texts.append(re.sub(r"gate\(.*", "", (LIBS / "server/api/src/http/metrics_page.cc").read_text()))
     texts.append((CONFIG / "src/source_address.cc").read_text())
     texts.append((CONFIG / "src/flags.cc").read_text().partition("> log_options(const Config& config) {")[2])
     return " ".join(set(re.findall(r"\w+(?:\(\))?(?:\.\w+(?:\(\))?)+", "\n".join(texts))))

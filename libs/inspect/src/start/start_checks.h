@@ -9,7 +9,7 @@
 
 #include "member_files.h"
 
-/// The checks of a start (libs/datadir), with the same readers, but without locks and without changes.
+/// The checks of a start (libs/server/datadir), with the same readers, but without locks and without changes.
 /// tests/e2e/dump_tools/start_verdicts.py compares them with real starts.
 namespace etcdpp::inspect {
 
