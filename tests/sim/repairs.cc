@@ -18,7 +18,7 @@ namespace {
 constexpr std::chrono::seconds kRollbackIsNoticedWithin{2};
 constexpr std::chrono::milliseconds kBetweenRequestsForAnId{300};
 constexpr std::uint64_t kTicksBetweenCopies = 25;
-constexpr int kMostRepairsInAStart = 3;
+constexpr int kMaxRepairsInAStart = 3;
 
 base::Error waits_for(std::string what) {
   return {std::make_error_code(std::errc::resource_unavailable_try_again), std::move(what)};
@@ -79,7 +79,7 @@ Repairs::Opened Repairs::open(const Open& open_member) {
   if (replacement_) joining_ = server::Joining{replacement_->wish().new_id, replacement_->wish().cluster_id};
 
   Opened opened = open_member(joining_);
-  for (int round = 0; !opened && !disk_.is_off() && round < kMostRepairsInAStart; ++round) {
+  for (int round = 0; !opened && !disk_.is_off() && round < kMaxRepairsInAStart; ++round) {
     if (rolled_back()) return opened;
     world_.trace.note("refuses: " + opened.error().message());
     ETCDPP_TRY(follow(server::plan_repair(options_, opened.error())));

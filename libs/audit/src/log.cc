@@ -16,7 +16,7 @@ namespace etcdpp::audit {
 namespace {
 
 constexpr std::chrono::milliseconds kWaitForPipe{100};
-constexpr int kMostWaitsAtEnd = 10;
+constexpr int kMaxWaitsAtEnd = 10;
 /// After a write, the thread lets lines gather, so that a busy member does not wake it for each of them.
 constexpr std::chrono::milliseconds kGatherTime{2};
 
@@ -108,7 +108,7 @@ base::Result<> Log::append(std::string_view& rest) {
   while (!rest.empty()) {
     ETCDPP_ASSIGN(const std::size_t taken, file_->append(rest, kWaitForPipe));
     rest.remove_prefix(taken);
-    if (taken == 0 && queue_.closed() && ++waits_at_end_ >= kMostWaitsAtEnd)
+    if (taken == 0 && queue_.closed() && ++waits_at_end_ >= kMaxWaitsAtEnd)
       return base::Error(std::make_error_code(std::errc::timed_out), file_->path());
   }
   return {};

@@ -26,7 +26,7 @@ class GoSort {
   static constexpr std::size_t kLongestForInsertion = 12;
   /// From this length on, the pivot is a median of nine, and a few misplaced elements are moved one by one.
   static constexpr std::size_t kLong = 50;
-  static constexpr int kMostMisplaced = 5;
+  static constexpr int kMaxMisplaced = 5;
   static constexpr int kInversionsIfDescending = 12;
 
   struct Part {
@@ -130,7 +130,7 @@ class GoSort {
   /// Returns false if too many elements are misplaced. Some of them may have been moved by then.
   bool finish_if_nearly_sorted(Part part) {
     std::size_t i = part.begin + 1;
-    for (int step = 0; step < kMostMisplaced; ++step) {
+    for (int step = 0; step < kMaxMisplaced; ++step) {
       while (i < part.end && !less(i, i - 1)) ++i;
       if (i == part.end) return true;
       if (part.size() < kLong) return false;

@@ -6,7 +6,7 @@
 namespace etcdpp::backend {
 
 namespace {
-constexpr std::uint64_t kMostOverflowBytes = 4U << 20;
+constexpr std::uint64_t kMaxOverflowBytes = 4U << 20;
 }  // namespace
 
 void PageReader::LeafBatch::load(PageReader& reader, base::BytesView tree, std::span<const LeafPlace> places,
@@ -46,7 +46,7 @@ bool PageReader::LeafBatch::add_value(PageReader& reader, const PageView& page, 
   LeafValue& value = values_.emplace_back(page.value(row));
   if ((page.node_flags(row) & kBigData) == 0) return true;
   overflow_bytes_ += page.value_size(row);
-  if (overflow_bytes_ > kMostOverflowBytes) return false;
+  if (overflow_bytes_ > kMaxOverflowBytes) return false;
   auto bytes = reader.read_overflow(base::get_le64(value.bytes.data()), page.value_size(row), value.overflow_pages);
   if (!bytes) return false;
   value.bytes = overflows_.emplace_back(*std::move(bytes));

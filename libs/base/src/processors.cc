@@ -13,7 +13,7 @@
 namespace etcdpp::base {
 namespace {
 
-constexpr std::int64_t kMostProcessors = 1 << 16;
+constexpr std::int64_t kMaxProcessors = 1 << 16;
 
 /// The quota of one group. "No quota" is written as "max" in cgroup v2, and as -1 in cgroup v1.
 std::optional<unsigned> quota_of_group(const std::string& directory) {
@@ -24,7 +24,7 @@ std::optional<unsigned> quota_of_group(const std::string& directory) {
     std::ifstream(directory + "/cpu.cfs_period_us") >> period;
   }
   if (quota <= 0 || period <= 0) return std::nullopt;
-  return static_cast<unsigned>(std::min((quota - 1) / period + 1, kMostProcessors));
+  return static_cast<unsigned>(std::min((quota - 1) / period + 1, kMaxProcessors));
 }
 
 unsigned processors_by_variable() {

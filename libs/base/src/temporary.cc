@@ -6,7 +6,7 @@ namespace etcdpp::base {
 
 namespace {
 
-constexpr int kMostTemporaryNames = 10'000;
+constexpr int kMaxTemporaryNames = 10'000;
 
 std::string_view without_final_slashes(std::string_view path) {
   while (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
@@ -17,7 +17,7 @@ std::string_view without_final_slashes(std::string_view path) {
 template <typename Make>
 Result<std::string> claim_name(std::string_view stem, std::string_view suffix, Make make) {
   const std::string prefix(without_final_slashes(stem));
-  for (int attempt = 0; attempt < kMostTemporaryNames; ++attempt) {
+  for (int attempt = 0; attempt < kMaxTemporaryNames; ++attempt) {
     std::string path = attempt == 0 ? prefix : prefix + "." + std::to_string(attempt);
     path += suffix;
     Result<> made = make(path);

@@ -13,7 +13,7 @@ namespace etcdpp::config {
 namespace {
 
 constexpr int kDeepestYaml = 100;
-constexpr std::size_t kMostMerged = 1'000'000;
+constexpr std::size_t kMaxMerged = 1'000'000;
 
 base::Error yaml_error(std::size_t line, const std::string& what) {
   return {Errc::kInvalidFile, "error converting YAML to JSON: yaml: line " + std::to_string(line) + ": " + what};
@@ -130,7 +130,7 @@ class YamlReader {
     if (from.kind != Kind::kMap)
       return yaml_error(from.line, "map merge requires map or sequence of maps as the value");
     merged_ += from.entries.size() + 1;
-    if (merged_ > kMostMerged) return yaml_error(line(), "document contains excessive aliasing");
+    if (merged_ > kMaxMerged) return yaml_error(line(), "document contains excessive aliasing");
     for (const auto& [key, item] : from.entries) into.entries[key] = item;
     return {};
   }

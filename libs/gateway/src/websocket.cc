@@ -125,7 +125,7 @@ bool WebSocket::count_memory() {
   Held& held = thread_.local<Held>();
   held.bytes = held.bytes - before + counted_;
   // A message that is alone may have any size that the parser allows.
-  return counted_ <= before || held.bytes <= kMostHeld || held.bytes == counted_;
+  return counted_ <= before || held.bytes <= kMaxHeld || held.bytes == counted_;
 }
 
 void WebSocket::answer_ping() {

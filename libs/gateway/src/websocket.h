@@ -20,12 +20,12 @@ namespace etcdpp::gateway {
 /// body becomes a text message. Its status and headers are dropped, and its end closes the socket.
 ///
 /// Limits: one message of the client is kept until it is wanted, and the client is not read meanwhile. Messages above
-/// kSmallMessage share kMostHeld bytes in each thread, and must be complete after kMessageTime. Otherwise, the socket
+/// kSmallMessage share kMaxHeld bytes in each thread, and must be complete after kMessageTime. Otherwise, the socket
 /// is closed. Threads: that of the exchange.
 class WebSocket final : public net::HttpExchange, private net::Timer {
  public:
   static constexpr std::size_t kSmallMessage = 4096;
-  static constexpr std::size_t kMostHeld = 16u << 20;
+  static constexpr std::size_t kMaxHeld = 16u << 20;
   static constexpr base::Duration kMessageTime = std::chrono::seconds(60);
 
   using Pointer = std::unique_ptr<WebSocket, net::HttpExchangeRelease>;

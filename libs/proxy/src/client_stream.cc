@@ -16,7 +16,7 @@ namespace pb = etcdserverpb;
 constexpr std::int64_t kNoWatcher = -1;
 /// Every member accepts a request of this size. A larger one could end a stream that other clients use too.
 constexpr std::size_t kLargestSharedCreation = 500 * 1024;
-constexpr std::size_t kMostForMember = 16u << 20;
+constexpr std::size_t kMaxForMember = 16u << 20;
 /// More than a response has besides its events.
 constexpr std::size_t kResponseHead = 128;
 
@@ -46,7 +46,7 @@ void ClientStream::on_message(std::string_view message) {
 
 void ClientStream::create(pb::WatchCreateRequest request) {
   const TrunkContext& context = trunk_->context();
-  if (context.stats.watchers >= kMostWatchers || trunk_->pending_bytes() > kMostForMember) {
+  if (context.stats.watchers >= kMaxWatchers || trunk_->pending_bytes() > kMaxForMember) {
     return fail({net::StatusCode::kUnavailable, "the proxy has too many watchers, or too many wait for the member"});
   }
   auto watcher = std::make_unique<Watcher>(Watcher{.subscriber = static_cast<Subscriber&>(*this),

@@ -16,11 +16,11 @@ namespace etcdpp::proxy {
 ///
 /// While the member creates a watcher, no further request is read, so the answers keep the order of the requests.
 /// Limits: with more than kAhead bytes to read, the client gets no further events until it has read most of them. The
-/// proxy has at most kMostWatchers.
+/// proxy has at most kMaxWatchers.
 class ClientStream final : public net::GrpcStream, private Subscriber {
  public:
   static constexpr std::size_t kAhead = 1u << 20;
-  static constexpr std::uint64_t kMostWatchers = 1'000'000;
+  static constexpr std::uint64_t kMaxWatchers = 1'000'000;
 
   ClientStream(net::GrpcCall& call, std::shared_ptr<Trunk> trunk);
   ~ClientStream() override;

@@ -20,7 +20,7 @@ namespace etcdpp::proxy {
 /// The Watch call of a client. It compares all that it gets with the member's history.
 class CheckingClient final : public net::GrpcCall {
  public:
-  static constexpr std::size_t kMostWatches = 3;
+  static constexpr std::size_t kMaxWatches = 3;
   struct Watch {
     std::string key;
     std::int64_t from = 0;  ///< it has got all events before this revision
@@ -31,7 +31,7 @@ class CheckingClient final : public net::GrpcCall {
       : thread_(thread), member_(member), stream_(std::make_unique<ClientStream>(*this, std::move(trunk))) {}
 
   void create(const Watch& watch) {
-    if (done() || creating_ || paused_ || watches.size() == kMostWatches) return;
+    if (done() || creating_ || paused_ || watches.size() == kMaxWatches) return;
     creating_ = watch;
     etcdserverpb::WatchRequest request;
     request.mutable_create_request()->set_key(watch.key);
@@ -113,7 +113,7 @@ class CheckingClient final : public net::GrpcCall {
   }
   void on_events(Watch& watch, const etcdserverpb::WatchResponse& response) {
     // One response of the member may still come, for each of the client's watchers.
-    if (slow_) REQUIRE(++taken_while_slow_ <= kMostWatches);
+    if (slow_) REQUIRE(++taken_while_slow_ <= kMaxWatches);
     for (auto event = response.events().begin(); event != response.events().end();) {
       const std::int64_t revision = awaited(watch);
       REQUIRE(revision < std::ssize(member_.history));

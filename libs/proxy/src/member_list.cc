@@ -14,7 +14,7 @@ namespace {
 namespace pb = etcdserverpb;
 
 constexpr base::Duration kListTimeout = std::chrono::seconds(5);
-constexpr std::int64_t kMostProxies = 10'000;
+constexpr std::int64_t kMaxProxies = 10'000;
 
 void reply_with_proxies(net::GrpcCall& call, const pb::RangeResponse& records, const Options& options) {
   pb::MemberListResponse response;
@@ -39,7 +39,7 @@ void list_proxies(net::CallRef call, Upstream& upstream) {
   range.set_key(records_prefix(upstream));
   range.set_range_end(prefix_end(range.key()));
   range.set_serializable(true);
-  range.set_limit(kMostProxies);
+  range.set_limit(kMaxProxies);
   net::GrpcRequest request = upstream.own_request(kRangePath, std::chrono::seconds(1));
   request.metadata = authority_of(*call);
   upstream.ask<pb::RangeResponse>(std::move(request), range, [asker = std::move(call), &upstream](const auto& records) {

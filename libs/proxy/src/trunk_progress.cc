@@ -12,7 +12,7 @@ constexpr base::Duration kProgressPatience = std::chrono::seconds(5);
 constexpr base::Duration kPollInterval = std::chrono::seconds(1);
 constexpr base::Duration kPollIntervalPerFeed = std::chrono::microseconds(200);
 /// No member has more answers than this in its queue.
-constexpr std::uint64_t kMostQueuedAnswers = 1024;
+constexpr std::uint64_t kMaxQueuedAnswers = 1024;
 
 }  // namespace
 
@@ -35,7 +35,7 @@ void Trunk::send_progress_request() {
 void Trunk::count_progress_request() {
   send_progress_request();
   ++progress_requests_;
-  progress_settled_ = std::max(progress_settled_ + kMostQueuedAnswers, progress_requests_) - kMostQueuedAnswers;
+  progress_settled_ = std::max(progress_settled_ + kMaxQueuedAnswers, progress_requests_) - kMaxQueuedAnswers;
   context_.thread.arm(*this, context_.thread.now() + kBetweenProgressRequests);
 }
 

@@ -9,11 +9,11 @@ namespace etcdpp::recovery {
 
 namespace {
 
-constexpr int kMostLinks = 16;
+constexpr int kMaxLinks = 16;
 
 /// Replaces all links in the path, also a last one whose target is not there yet.
 std::filesystem::path without_links(std::filesystem::path path) {
-  for (int links = 0; links < kMostLinks; ++links) {
+  for (int links = 0; links < kMaxLinks; ++links) {
     std::error_code error;
     std::filesystem::path resolved = std::filesystem::weakly_canonical(path, error);
     if (error) break;

@@ -24,7 +24,7 @@ constexpr int kRestPerWork = 19;
 constexpr int kRestsPerInterval = 10'000;
 constexpr base::Duration kLongestRest = 500ms;
 /// A log that is always slow must not stop the scrub, so there are only so many further rests.
-constexpr int kMostYields = 4;
+constexpr int kMaxYields = 4;
 constexpr base::Duration kBeforeSecondRead = 100ms;
 /// A disk on the network may fail all reads while it changes its path.
 constexpr base::Duration kAfterIoError = 1min;
@@ -167,7 +167,7 @@ base::Result<> Scrubber::rest_after_slice() {
   const base::Duration time =
       std::min(std::max(kRestPerWork * worked, ports_.interval / kRestsPerInterval), kLongestRest);
   ETCDPP_TRY(rest(time));
-  for (int yields = 0; yields < kMostYields && ports_.log_is_slow(); ++yields) ETCDPP_TRY(rest(time));
+  for (int yields = 0; yields < kMaxYields && ports_.log_is_slow(); ++yields) ETCDPP_TRY(rest(time));
   return {};
 }
 

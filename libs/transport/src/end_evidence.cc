@@ -9,7 +9,7 @@ constexpr int kRoundsOfLook = 2;
 /// The second round does not wait for the first one, so a look takes one round trip and this pause.
 constexpr base::Duration kBetweenRounds = std::chrono::milliseconds(10);
 /// The pause between two looks begins with kBetweenRounds, and doubles.
-constexpr int kMostLooks = 8;
+constexpr int kMaxLooks = 8;
 /// What a refusal may take in addition to two round trips.
 constexpr base::Duration kKnockPatience = std::chrono::milliseconds(100);
 
@@ -38,7 +38,7 @@ void EndEvidence::knocked(bool refused) {
   if (refused && (--pending_ > 0 || rounds_ < kRoundsOfLook)) return;
   end_look();
   if (refused) return port_.ended();
-  if (++failed_looks_ < kMostLooks) port_.wake_after(kBetweenRounds * (1 << (failed_looks_ - 1)));
+  if (++failed_looks_ < kMaxLooks) port_.wake_after(kBetweenRounds * (1 << (failed_looks_ - 1)));
 }
 
 }  // namespace etcdpp::transport

@@ -24,10 +24,10 @@ bool has_ample_room(const ClusterReport& report, std::int64_t bytes, std::int64_
 /// What the present keys take, with the slack of their pages. After a compaction, etcd counts the freed pages as used
 /// until its next commits, and none come during an alarm.
 std::int64_t present_bytes(const ClusterReport& report, const MemberAnswer& answer) {
-  constexpr std::int64_t kMostSlackFactor = 4;
+  constexpr std::int64_t kMaxSlackFactor = 4;
   const std::int64_t rest = answer.status->dbsizeinuse() - history_bytes(report, answer);
   if (answer.page.program == "etcdpp" || report.keys->has_history || !report.keys->error.empty()) return rest;
-  return std::min(rest, kMostSlackFactor * report.keys->bytes);
+  return std::min(rest, kMaxSlackFactor * report.keys->bytes);
 }
 
 using RoomTest = bool (*)(const ClusterReport&, std::int64_t bytes, std::int64_t quota);

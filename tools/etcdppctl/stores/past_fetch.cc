@@ -12,7 +12,7 @@ namespace etcdpp::ctl {
 namespace {
 
 /// With a wrong key, every object has a fault.
-constexpr int kMostFaultsShown = 3;
+constexpr int kMaxFaultsShown = 3;
 
 /// A wanted state, by its entry if that is known, and otherwise by its revision.
 struct Goal {
@@ -46,7 +46,7 @@ std::optional<base::Error> shortfall_for(const Goal& goal, const PastSources& so
   }
   std::string text = fmt::format("{} cannot be reached; {} has {}.", goal.name, sources.reader.address(*sources.life),
                                  reachable.empty() ? "nothing that can be restored" : reachable);
-  for (const std::string& fault : sources.reader.faults() | std::views::take(kMostFaultsShown)) text += " " + fault;
+  for (const std::string& fault : sources.reader.faults() | std::views::take(kMaxFaultsShown)) text += " " + fault;
   const std::vector<archive::Gap> gaps = outline.gaps();
   if (const auto gap = std::ranges::find(gaps, nearest, &archive::Gap::before); gap != gaps.end()) {
     text += " There is a gap: " + archive::describe(*gap) + ".";

@@ -11,7 +11,7 @@ namespace pb = etcdserverpb;
 
 constexpr std::chrono::seconds kPauseBetweenWaves{1};
 constexpr std::chrono::seconds kPauseBeforeRetry{1};
-constexpr int kMostUnanswered = 5;
+constexpr int kMaxUnanswered = 5;
 
 // These errors share their status codes with others, such as that of a full database.
 bool has_too_many_keys(const base::Error& error) {
@@ -125,7 +125,7 @@ base::Result<> Target::write(std::vector<Step>& steps, const Wish& wish) {
 base::Result<> Target::write_together(std::span<Step> steps, const Wish& wish) {
   int unanswered = 0;
   // A refusal takes a key or a lease out of the transaction, unless that has changed once more meanwhile.
-  for (std::size_t attempt = 0; attempt <= 2 * steps.size() + kMostUnanswered; ++attempt) {
+  for (std::size_t attempt = 0; attempt <= 2 * steps.size() + kMaxUnanswered; ++attempt) {
     if (std::ranges::none_of(steps, is_due)) return {};
     const auto answer = client_.txn(transaction_of(steps), how_);
     if (answer && answer->succeeded()) {
@@ -136,7 +136,7 @@ base::Result<> Target::write_together(std::span<Step> steps, const Wish& wish) {
       ETCDPP_TRY(notice_living_keys(steps, unanswered > 0));
     } else if (answer.error().code == client::StatusCode::kNotFound) {
       ETCDPP_TRY(notice_lost_leases(steps, wish));
-    } else if (is_unanswered(answer.error()) && ++unanswered < kMostUnanswered) {
+    } else if (is_unanswered(answer.error()) && ++unanswered < kMaxUnanswered) {
       std::this_thread::sleep_for(kPauseBeforeRetry);
     } else {
       return answer.error();

@@ -12,7 +12,7 @@ constexpr int kDatabasesPerRetention = 4;
 constexpr std::uint64_t kJoinedBytes = 32U << 20;
 /// A larger piece is not worth sending twice.
 constexpr std::uint64_t kSmallPieceBytes = 1U << 20;
-constexpr std::size_t kMostWaitingPieces = 4096;
+constexpr std::size_t kMaxWaitingPieces = 4096;
 
 std::int64_t in_milliseconds(base::Duration duration) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();
@@ -35,7 +35,7 @@ void Keeper::note(const Item& piece, std::span<const Applied> moments) {
   const std::lock_guard lock(mutex_);
   news_.newest = piece.end.index;
   news_.bytes += piece.bytes;
-  if (sent_.size() == kMostWaitingPieces) sent_.pop_front();
+  if (sent_.size() == kMaxWaitingPieces) sent_.pop_front();
   sent_.push_back({piece, {moments.begin(), moments.end()}});
 }
 

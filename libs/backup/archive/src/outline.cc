@@ -5,7 +5,7 @@
 namespace etcdpp::archive {
 namespace {
 
-constexpr std::uint64_t kLeastPieceBytes = 64U << 10;
+constexpr std::uint64_t kMinPieceBytes = 64U << 10;
 
 }  // namespace
 
@@ -17,7 +17,7 @@ void Outline::add(const Item& item) {
   }
   const std::uint64_t known = std::clamp(newest().value_or(wal::Moment{}).index, item.after, item.end.index);
   bytes_since_database_ +=
-      std::max(item.bytes, kLeastPieceBytes) / (item.end.index - item.after) * (item.end.index - known);
+      std::max(item.bytes, kMinPieceBytes) / (item.end.index - item.after) * (item.end.index - known);
   Run run{item.after, item.end};
   for (; !runs_.empty() && runs_.back().last.index >= run.after; runs_.pop_back())
     run.after = std::min(run.after, runs_.back().after);

@@ -5,7 +5,7 @@
 namespace etcdpp::archive {
 namespace {
 
-constexpr std::size_t kMostMoments = 86'400;
+constexpr std::size_t kMaxMoments = 86'400;
 
 }  // namespace
 
@@ -13,9 +13,9 @@ void Shipper::note(const Applied& moment) {
   const std::lock_guard lock(mutex_);
   if (moment.index <= noted_index_) return;
   noted_index_ = moment.index;
-  if (moments_.size() == kMostMoments) {
-    for (std::size_t i = 1; i < kMostMoments / 2; ++i) moments_[i] = moments_[2 * i];
-    moments_.resize(kMostMoments / 2);
+  if (moments_.size() == kMaxMoments) {
+    for (std::size_t i = 1; i < kMaxMoments / 2; ++i) moments_[i] = moments_[2 * i];
+    moments_.resize(kMaxMoments / 2);
   }
   moments_.push_back(moment);
 }
@@ -139,9 +139,9 @@ std::size_t Shipper::unarchived_segments() const {
 std::size_t Shipper::segments_to_keep(std::size_t most) const {
   if (most == 0) return 0;
   const auto free = ports_.writer.env.free_space(ports_.writer.log_directory);
-  if (!free || *free < kLeastFree) return most;
+  if (!free || *free < kMinFree) return most;
   // The newest segment is not complete, and stays in any case.
-  return std::max(most, std::min(unarchived_segments() + 1, most + kMostWaiting));
+  return std::max(most, std::min(unarchived_segments() + 1, most + kMaxWaiting));
 }
 
 }  // namespace etcdpp::archive

@@ -192,7 +192,7 @@ TEST_CASE("shipper: the log waits for an archive that is away, up to a limit") {
   CHECK_FALSE(member.shipper->step());
   CHECK(member.shipper->segments_to_keep(1) == wal::segments_in(member.disk, "/wal")->size());
   member.write(200);
-  CHECK(member.shipper->segments_to_keep(2) == 2 + Shipper::kMostWaiting);
+  CHECK(member.shipper->segments_to_keep(2) == 2 + Shipper::kMaxWaiting);
   CHECK(member.shipper->segments_to_keep(0) == 0);
 
   REQUIRE(member.log->release_to(member.last));

@@ -8,7 +8,7 @@ namespace {
 constexpr unsigned kHighBit = 0x80;
 /// These low bits announce a tag of several bytes.
 constexpr unsigned kLongTag = 0x1f;
-constexpr std::size_t kMostLengthBytes = 4;
+constexpr std::size_t kMaxLengthBytes = 4;
 
 /// Zero beyond the end.
 unsigned byte_at(std::string_view bytes, std::size_t at) {
@@ -23,7 +23,7 @@ DerElement DerReader::any() {
   std::uint64_t size = byte_at(rest_, 1);
   if (size >= kHighBit) {
     head += size - kHighBit;
-    require(head <= 2 + kMostLengthBytes && byte_at(rest_, 2) != 0);
+    require(head <= 2 + kMaxLengthBytes && byte_at(rest_, 2) != 0);
     size = 0;
     for (std::size_t at = 2; at < head; ++at) size = size << 8 | byte_at(rest_, at);
     require(size >= kHighBit);

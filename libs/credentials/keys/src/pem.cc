@@ -13,7 +13,7 @@ namespace {
 constexpr std::string_view kBegin = "-----BEGIN ";
 constexpr std::string_view kEnd = "-----END ";
 constexpr std::string_view kDashes = "-----";
-constexpr std::size_t kMostBroken = 100;
+constexpr std::size_t kMaxBroken = 100;
 constexpr std::size_t kLongestShownType = 64;
 
 /// Takes the next line from `text`, without the blanks at its end.
@@ -108,7 +108,7 @@ class PemParser {
   void note_line(const char* why) { note("line " + std::to_string(number_) + " " + why); }
   void note(std::string text) {
     end_is_expected_ = true;
-    if (found_.broken.size() < kMostBroken) found_.broken.push_back(std::move(text));
+    if (found_.broken.size() < kMaxBroken) found_.broken.push_back(std::move(text));
   }
 
   PemText found_;

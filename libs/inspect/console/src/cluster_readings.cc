@@ -12,7 +12,7 @@ constexpr auto kBetweenReadings = 1500ms;
 /// An examination makes the members hash their databases. It is repeated sooner if the gist of the status changes.
 constexpr auto kBetweenExaminations = 60s;
 constexpr auto kLongestPause = 5s;
-constexpr std::size_t kMostReadings = 150;
+constexpr std::size_t kMaxReadings = 150;
 
 Answer printed_object(const std::string& printed) {
   std::vector<Json> lines = json_lines(printed);
@@ -35,7 +35,7 @@ void ClusterReadings::keep_reading() {
       status_.emplace(std::move(reading->status));
       reading->top["afterPause"] = std::exchange(paused_, false) && !readings_.empty();
       readings_.push_back(std::move(reading->top));
-      if (readings_.size() > kMostReadings) readings_.pop_front();
+      if (readings_.size() > kMaxReadings) readings_.pop_front();
     } else {
       status_.emplace(reading.error());
       paused_ = true;

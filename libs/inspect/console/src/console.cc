@@ -215,8 +215,7 @@ Console::Console(std::unique_ptr<Answers> answers) : answers_(std::move(answers)
 Console::~Console() = default;
 
 base::Result<std::unique_ptr<Console>> Console::open(base::Env& env, Subject subject) {
-  if (subject.paths.size() > kMostPaths)
-    return refusal("at most " + std::to_string(kMostPaths) + " paths can be shown");
+  if (subject.paths.size() > kMaxPaths) return refusal("at most " + std::to_string(kMaxPaths) + " paths can be shown");
   auto answers = std::make_unique<Answers>(env, std::move(subject));
   ETCDPP_TRY(answers->begin());
   return std::unique_ptr<Console>(new Console(std::move(answers)));

@@ -14,8 +14,8 @@ namespace {
 
 namespace database = inspect::database;
 
-constexpr std::size_t kMostPrinted = 1 << 20;
-constexpr std::size_t kMostProblems = 10;
+constexpr std::size_t kMaxPrinted = 1 << 20;
+constexpr std::size_t kMaxProblems = 10;
 
 /// The records that a command of mvccdump prints. It fails only if the command does so without any.
 base::Result<std::vector<Json>> records_of(base::Result<database::Exit> (&command)(database::Context&), base::Env& env,
@@ -23,7 +23,7 @@ base::Result<std::vector<Json>> records_of(base::Result<database::Exit> (&comman
   std::string printed;
   database::Output output([&](base::BytesView bytes) {
     printed += bytes;
-    return printed.size() < kMostPrinted;
+    return printed.size() < kMaxPrinted;
   });
   database::Printer printer(output, database::Format::kJson);
   database::Context context{.env = env, .printer = printer, .progress = progress, .options = options};
@@ -56,7 +56,7 @@ Answer verify_database(base::Env& env, const std::string& path, base::ProgressBa
   ETCDPP_ASSIGN(std::vector<Json> records, records_of(database::verify_command, env, options, progress));
   if (records.empty() || !records.back().contains("verdict")) return refusal("The check has given no verdict.");
   Json check = std::move(records.back());
-  records.resize(std::min(records.size() - 1, kMostProblems));
+  records.resize(std::min(records.size() - 1, kMaxProblems));
   check["listed"] = records;
   check["commands"] = Json::array();
   if (check["verdict"] == "damaged") {

@@ -10,7 +10,7 @@ namespace {
 
 using inspect::database::KeyCatalog;
 
-constexpr std::size_t kMostDeletedPrefixes = 5;
+constexpr std::size_t kMaxDeletedPrefixes = 5;
 /// The search gives up after it has looked at each key this often, on average.
 constexpr std::size_t kLooksPerKey = 20;
 
@@ -77,7 +77,7 @@ class PrefixSearch {
 std::vector<DeletedPrefix> find_deleted_prefixes(const KeyCatalog& catalog, std::int64_t revision, base::BytesView read,
                                                  base::BytesView shown) {
   std::vector<DeletedPrefix> found;
-  for (PrefixSearch search(catalog, revision, read); search.has_more() && found.size() < kMostDeletedPrefixes;) {
+  for (PrefixSearch search(catalog, revision, read); search.has_more() && found.size() < kMaxDeletedPrefixes;) {
     const DeletedPrefix run = search.take_newest();
     if (run.keys > 1 && (run.prefix.starts_with(shown) || shown.starts_with(run.prefix))) found.push_back(run);
   }

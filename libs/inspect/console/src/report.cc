@@ -13,8 +13,8 @@ namespace etcdpp::console {
 namespace {
 
 // These keep a report at a few megabytes.
-constexpr std::size_t kMostSpaceLevels = 120;
-constexpr std::size_t kMostDamagedPlaces = 20;
+constexpr std::size_t kMaxSpaceLevels = 120;
+constexpr std::size_t kMaxDamagedPlaces = 20;
 /// A rate needs two readings, and a line two rates.
 constexpr std::size_t kReadingsInReport = 3;
 
@@ -66,7 +66,7 @@ class Gatherer {
       if (opens.is_object() && seen.insert(json_text(opens)).second) open.push_back(opens);
     };
     for (const char* by : {"resource", "namespace", "prefix"}) offer(Json{{"by", by}});
-    for (std::size_t levels = 0; !open.empty() && levels < kMostSpaceLevels; ++levels, open.pop_front()) {
+    for (std::size_t levels = 0; !open.empty() && levels < kMaxSpaceLevels; ++levels, open.pop_front()) {
       Question question{"space", {{"source", source}}};
       for (const auto& each : open.front().items()) question.parameters[each.key()] = each.value().get<std::string>();
       Json got = keep(question);
@@ -87,7 +87,7 @@ class Gatherer {
              {"bare", "1"}}});
     };
     keep_frames(log["decided"]);
-    for (std::size_t i = 0; i < std::min(log["damage"].size(), kMostDamagedPlaces); ++i) keep_frames(log["damage"][i]);
+    for (std::size_t i = 0; i < std::min(log["damage"].size(), kMaxDamagedPlaces); ++i) keep_frames(log["damage"][i]);
   }
 
   void keep_partings() {

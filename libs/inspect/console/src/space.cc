@@ -19,7 +19,7 @@ using inspect::database::Usage;
 constexpr std::size_t kOuterParts = 60;
 constexpr std::size_t kInnerParts = 24;
 /// If keys only look like those of Kubernetes, there may be as many pairs of resource and namespace as keys.
-constexpr std::size_t kMostPairs = 100'000;
+constexpr std::size_t kMaxPairs = 100'000;
 
 Json part_json(std::string name, const Usage& usage) {
   return {{"name", std::move(name)}, {"bytes", usage.bytes},          {"live", usage.live_bytes},
@@ -105,7 +105,7 @@ class ObjectUsage {
       const std::pair place(layout.resource_of(head), layout.namespace_of(head));
       if (!usage || place != last) {
         last = place;
-        const auto [resource, name_space] = ++pairs > kMostPairs ? decltype(last)() : place;
+        const auto [resource, name_space] = ++pairs > kMaxPairs ? decltype(last)() : place;
         usage = namespaces_first ? &pairs_[name_space][resource] : &pairs_[resource][name_space];
       }
       *usage += key.usage();

@@ -17,7 +17,7 @@ namespace etcdpp::console {
 namespace {
 
 constexpr std::string_view kQuestionPath = "/api/";
-constexpr std::size_t kMostParameters = 16;
+constexpr std::size_t kMaxParameters = 16;
 
 /// 128 bits from the kernel.
 std::string random_token() {
@@ -45,7 +45,7 @@ bool names_loopback(std::string_view host) {
 Question question_in(const net::HttpRequest& request) {
   Question question{request.path.substr(kQuestionPath.size())};
   std::string_view rest = request.query;
-  for (std::size_t count = 0; !rest.empty() && count < kMostParameters; ++count) {
+  for (std::size_t count = 0; !rest.empty() && count < kMaxParameters; ++count) {
     const std::string_view name = rest.substr(0, rest.find_first_of("=&"));
     if (auto values = request.query_values(name); !values.empty())
       question.parameters.emplace(name, std::move(values.front()));

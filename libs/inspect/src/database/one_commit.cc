@@ -123,11 +123,11 @@ class OneCommit final : public Source {
   };
 
   void hold_bucket(Bucket bucket) {
-    constexpr std::uint64_t kMostHeldBytes = std::uint64_t{1} << 30;
+    constexpr std::uint64_t kMaxHeldBytes = std::uint64_t{1} << 30;
     HeldBucket& held = held_[bucket];
     held.end = moving_->scan(bucket, [&](const Row& row) -> base::Result<> {
       held_bytes_ += sizeof(HeldRow) + row.key.size() + row.value.size();
-      if (held_bytes_ > kMostHeldBytes)
+      if (held_bytes_ > kMaxHeldBytes)
         return base::Error(std::make_error_code(std::errc::not_enough_memory),
                            path() + ": the buckets other than `key` have more than 1 GiB");
       held.rows.push_back({base::Bytes(row.key), base::Bytes(row.value), row.intact});
@@ -166,13 +166,13 @@ base::Result<std::int64_t> newest_revision(Source& source) {
 base::Result<std::unique_ptr<Source>> open_source(base::Env& env, const std::string& path,
                                                   std::span<const Bucket> needed) {
   // Large buckets get fewer attempts: they take longer, and more attempts are unlikely to help.
-  constexpr int kMostTries = 50;
-  constexpr std::uint64_t kMostBytesTried = std::uint64_t{256} << 20;
+  constexpr int kMaxTries = 50;
+  constexpr std::uint64_t kMaxBytesTried = std::uint64_t{256} << 20;
   ETCDPP_ASSIGN(const std::string file, find_database(env, path));
   ETCDPP_ASSIGN(const auto first, open_moving_source(env, file));
   const base::Result<base::Bytes> earlier_end = last_row_key(*first);
   std::uint64_t bytes_tried = 0;
-  for (int tries = 0; tries < kMostTries && bytes_tried < kMostBytesTried; ++tries) {
+  for (int tries = 0; tries < kMaxTries && bytes_tried < kMaxBytesTried; ++tries) {
     ETCDPP_ASSIGN(auto moving, open_moving_source(env, file));
     auto commit = std::make_unique<OneCommit>(std::move(moving));
     ETCDPP_ASSIGN(const bool held, commit->hold(needed, earlier_end));

@@ -15,7 +15,7 @@ namespace etcdpp::inspect {
 
 namespace {
 
-constexpr std::size_t kMostPastRepairs = 3;
+constexpr std::size_t kMaxPastRepairs = 3;
 
 std::string floor_text(const std::optional<raft::Floor>& floor) {
   if (!floor) return "no floor";
@@ -61,9 +61,9 @@ std::vector<StartVerdict::Remark> past_repairs(base::Env& env, const std::string
   const std::vector<std::string> all = repair::damaged_directories(env, data_dir);
   std::span<const std::string> shown(all);
   std::vector<StartVerdict::Remark> remarks;
-  if (all.size() > kMostPastRepairs) {
+  if (all.size() > kMaxPastRepairs) {
     remarks.push_back({fmt::format("the files of {} repairs are kept, and these are the last ones", all.size())});
-    shown = shown.last(kMostPastRepairs);
+    shown = shown.last(kMaxPastRepairs);
   }
   for (const std::string& directory : shown) {
     const auto report = repair::read_report(env, directory);

@@ -19,8 +19,8 @@ namespace etcdpp::net {
 namespace {
 
 constexpr std::size_t kLongestShown = 256;
-constexpr int kLeastRsaBits = 1024;
-constexpr int kMostExponentBits = 31;
+constexpr int kMinRsaBits = 1024;
+constexpr int kMaxExponentBits = 31;
 
 base::Error bad_certificate(std::string why) {
   ERR_clear_error();
@@ -123,9 +123,9 @@ std::string unusable_key(const EVP_PKEY* key) {
     EVP_PKEY_get_bn_param(key, OSSL_PKEY_PARAM_RSA_E, &exponent);
     const Owned<BIGNUM, BN_free> owned(exponent);
     // With a huge exponent, checking a signature would cost as much as making one.
-    if (!owned || BN_num_bits(exponent) > kMostExponentBits) return "an RSA key whose public exponent is too large";
+    if (!owned || BN_num_bits(exponent) > kMaxExponentBits) return "an RSA key whose public exponent is too large";
     const int bits = EVP_PKEY_get_bits(key);
-    return bits >= kLeastRsaBits ? "" : "an RSA key of only " + std::to_string(bits) + " bits";
+    return bits >= kMinRsaBits ? "" : "an RSA key of only " + std::to_string(bits) + " bits";
   }
   if (key != nullptr && (EVP_PKEY_is_a(key, "ED25519") || (EVP_PKEY_is_a(key, "EC") && has_known_curve(key))))
     return {};

@@ -14,7 +14,7 @@ namespace etcdpp::net {
 namespace {
 
 /// A certificate cannot name a year after 9999.
-constexpr std::uint64_t kMostYears = 7000;
+constexpr std::uint64_t kMaxYears = 7000;
 
 bool add_named_extension(X509* x509, int id, const char* value) {
   const Owned<X509_EXTENSION, X509_EXTENSION_free> extension(X509V3_EXT_conf_nid(nullptr, nullptr, id, value));
@@ -55,7 +55,7 @@ base::Result<KeyPair> make_self_signed(const std::vector<std::string>& hosts, st
   const OwnedKey key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-521"));
   const OwnedX509 x509(X509_new());
   if (!key || !x509 ||
-      !fill_self_signed(x509.get(), key.get(), hosts, static_cast<int>(std::min(years, kMostYears) * 365))) {
+      !fill_self_signed(x509.get(), key.get(), hosts, static_cast<int>(std::min(years, kMaxYears) * 365))) {
     return base::Error(Errc::kBadTlsSettings, "no certificate could be made: " + take_openssl_error());
   }
   KeyPair pair;

@@ -15,7 +15,7 @@
 namespace etcdpp::net {
 namespace {
 
-constexpr std::size_t kMostSkippedParts = 100;
+constexpr std::size_t kMaxSkippedParts = 100;
 constexpr const char* kNoCertificateBlock = "it has no complete PEM block of the type CERTIFICATE";
 
 base::Error fault_in(const NamedContent& file, const std::string& why) {
@@ -24,7 +24,7 @@ base::Error fault_in(const NamedContent& file, const std::string& why) {
 }
 
 void note_omission(const NamedContent& file, const std::string& what, Omissions& omissions) {
-  if (omissions.parts.size() < kMostSkippedParts) omissions.parts.push_back(file.name + ": " + what);
+  if (omissions.parts.size() < kMaxSkippedParts) omissions.parts.push_back(file.name + ": " + what);
 }
 
 keys::PemText blocks_of(const NamedContent& file, Omissions& omissions) {

@@ -10,9 +10,9 @@
 namespace etcdpp::net {
 namespace {
 
-constexpr int kMostSignatures = 100;
+constexpr int kMaxSignatures = 100;
 /// Larger keys take too long to check.
-constexpr int kMostRsaBits = 8192;
+constexpr int kMaxRsaBits = 8192;
 
 using Verdict = std::optional<CertificateProblem>;
 
@@ -103,7 +103,7 @@ class ChainSearch {
         if (is_in_chain(parent) || std::ranges::any_of(tried, is_copy)) continue;
         tried.push_back(candidate);
         has_candidate = true;
-        if (++signatures_ > kMostSignatures) {
+        if (++signatures_ > kMaxSignatures) {
           return unknown(kWholeChain, "too many certificates could be the issuer of " + child.description());
         }
         if (!may_follow(parent, trusted)) continue;
@@ -199,7 +199,7 @@ Verdict judge_keys(std::span<const Certificate> presented) {
   for (const Certificate& one : presented) {
     const EVP_PKEY* const key = X509_get0_pubkey(x509_of(one));
     std::string why = &one == presented.data() ? unusable_key(key) : std::string();
-    if (key != nullptr && EVP_PKEY_get_bits(key) > kMostRsaBits) why = "a key of more than 8192 bits";
+    if (key != nullptr && EVP_PKEY_get_bits(key) > kMaxRsaBits) why = "a key of more than 8192 bits";
     if (why.empty()) continue;
     return {{CertificateFault::kUnsupported,
              "tls: unsupported public key: " + one.description() + " has " + why + "; issue it with another key"}};

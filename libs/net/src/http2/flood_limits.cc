@@ -15,7 +15,7 @@ constexpr unsigned kMaxPingStrikes = 2;
 /// The limit of open calls bounds how many can wait this long. So the cost of a cancellation falls with the age of its
 /// call, from one to the least cost at this age.
 constexpr std::chrono::duration<double> kSettledCall = std::chrono::milliseconds(500);
-constexpr double kLeastCancellationCost = 0.1;
+constexpr double kMinCancellationCost = 0.1;
 /// A slowed connection is read in portions this far apart. A healthy cluster answers the calls of one portion before
 /// their cancellations are read with a later one, so the backlog of an outage disappears quickly.
 constexpr base::Duration kBetweenSlowReads = std::chrono::milliseconds(10);
@@ -75,7 +75,7 @@ void FloodLimits::count_cancellation(base::Instant now, std::optional<base::Dura
     const std::chrono::duration<double> time(cancellations / std::max(limits_.cancels_per_second, 1U));
     return std::chrono::duration_cast<base::Duration>(time);
   };
-  const double cost = std::max(kLeastCancellationCost, unanswered_for ? 1 - (*unanswered_for / kSettledCall) : 0);
+  const double cost = std::max(kMinCancellationCost, unanswered_for ? 1 - (*unanswered_for / kSettledCall) : 0);
   cancellations_paid_at_ = std::max(cancellations_paid_at_, now - time_for(limits_.cancel_burst)) + time_for(cost);
   cancelled_since_ping_ = true;
 }

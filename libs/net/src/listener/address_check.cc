@@ -44,7 +44,7 @@ void AddressCheck::start() {
 
 void AddressCheck::ask_more() {
   const std::vector<std::string>& names = certificate_.facts().dns_names;
-  while (next_name_ < names.size() && open_lookups_ < kMostLookups) {
+  while (next_name_ < names.size() && open_lookups_ < kMaxLookups) {
     const std::string& name = names[next_name_++];
     // The resolver would read a name only up to a zero byte.
     if (name.starts_with("*.") || name.contains('\0')) continue;

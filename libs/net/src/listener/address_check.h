@@ -32,7 +32,7 @@ class AddressCheck final : private HostLookups::Waiter {
 
  private:
   /// Each lookup takes a thread.
-  static constexpr std::size_t kMostLookups = 8;
+  static constexpr std::size_t kMaxLookups = 8;
 
   void on_addresses(const HostAddresses& found) override;
   bool confirms(const HostAddresses& found) const;

@@ -24,7 +24,7 @@ class FailureLog {
   /// The result is empty if the line is to be dropped. Otherwise it is the number of lines dropped since the last one.
   std::optional<std::uint64_t> admit(const std::string& cause, base::Instant now) {
     const std::lock_guard lock(mutex_);
-    if (causes_.size() >= kMostCauses && !causes_.contains(cause)) causes_.clear();
+    if (causes_.size() >= kMaxCauses && !causes_.contains(cause)) causes_.clear();
     TokenBucket& own = causes_.try_emplace(cause, 5 * kSecondsPerLine, 1).first->second;
     if (own.take(now, kSecondsPerLine) && all_.take(now)) return std::exchange(dropped_, 0);
     ++dropped_;
@@ -32,7 +32,7 @@ class FailureLog {
   }
 
  private:
-  static constexpr std::size_t kMostCauses = 256;
+  static constexpr std::size_t kMaxCauses = 256;
   static constexpr std::uint32_t kSecondsPerLine = 10;
 
   std::mutex mutex_;

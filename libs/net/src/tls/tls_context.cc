@@ -44,7 +44,7 @@ constexpr const char* kSignatures =
     "ECDSA+SHA256:ECDSA+SHA384:ECDSA+SHA512:ed25519:rsa_pss_rsae_sha256:rsa_pss_rsae_sha384:rsa_pss_rsae_sha512:"
     "RSA+SHA256:RSA+SHA384:RSA+SHA512";
 /// Clients refuse a longer list of names in the request for their certificate.
-constexpr int kMostBytesOfAuthorityNames = 16 * 1024;
+constexpr int kMaxBytesOfAuthorityNames = 16 * 1024;
 
 /// The connection tells HTTP/2 from HTTP/1.1 by its first bytes, so the choice only informs the client.
 int choose_protocol(SSL*, const unsigned char** chosen, unsigned char* size, const unsigned char* offered,
@@ -105,7 +105,7 @@ bool set_identity(SSL_CTX* context, const Identity& identity) {
 bool name_authorities(SSL_CTX* context, const Certificates& trusted) {
   int bytes = 0;
   for (const Certificate& one : trusted) bytes += i2d_X509_NAME(X509_get_subject_name(x509_of(one)), nullptr) + 2;
-  if (bytes > kMostBytesOfAuthorityNames) return true;
+  if (bytes > kMaxBytesOfAuthorityNames) return true;
   return std::ranges::all_of(
       trusted, [context](const Certificate& one) { return SSL_CTX_add_client_CA(context, x509_of(one)) == 1; });
 }

@@ -11,9 +11,9 @@ namespace etcdpp::net {
 namespace {
 
 /// Reading can produce records too, such as alerts. A peer that asks for them and reads none is cut off here.
-constexpr std::size_t kMostUnsent = 2 * TlsStream::kMostSealed;
+constexpr std::size_t kMaxUnsent = 2 * TlsStream::kMaxSealed;
 /// The number of alerts and key updates in a row. They cost the I/O thread time, and no limit of HTTP sees them.
-constexpr unsigned kMostIdleMessages = 32;
+constexpr unsigned kMaxIdleMessages = 32;
 /// The number of reads in one step of a handshake, so that no client keeps a thread of the pool.
 constexpr std::size_t kReceivesPerStep = 8;
 
@@ -175,7 +175,7 @@ std::string TlsStream::server_name() const {
 // Reading.
 
 int TlsStream::receive(char* out, int room) {
-  if (receives_left_ > 0 && idle_messages_ <= kMostIdleMessages) {
+  if (receives_left_ > 0 && idle_messages_ <= kMaxIdleMessages) {
     const IoResult got = socket_->read(out, static_cast<std::size_t>(room));
     // After a short read, the socket is empty.
     receives_left_ = got.bytes == static_cast<std::size_t>(room) ? receives_left_ - 1 : 0;
@@ -194,7 +194,7 @@ IoResult TlsStream::read(char* out, std::size_t room) {
   while (!read_ended_ && !starved_ && size < room && (receives_left_ > 0 || SSL_has_pending(ssl_.get()) == 1)) {
     std::size_t got = 0;
     const bool has_data = SSL_read_ex(ssl_.get(), out + size, room - size, &got) == 1;
-    if (idle_messages_ > kMostIdleMessages) {
+    if (idle_messages_ > kMaxIdleMessages) {
       failure_ = "tls: too many records without data";
       note_failure();
     } else if (has_data) {
@@ -227,7 +227,7 @@ bool TlsStream::send_sealed() {
   if (records.empty()) return true;
   const IoResult put =
       unsent_.empty() ? socket_->write(records.data(), records.size()) : IoResult{IoState::kWouldBlock};
-  const bool alive = put.state != IoState::kClosed && unsent_.size() < kMostUnsent;
+  const bool alive = put.state != IoState::kClosed && unsent_.size() < kMaxUnsent;
   if (alive) unsent_.append(records, put.bytes);
   records.clear();
   write_ended_ |= !alive;
@@ -258,11 +258,11 @@ IoResult TlsStream::write_pieces(std::span<const iovec> pieces) {
   // Records are filled across the ends of pieces. Only those bytes are copied that share a record with another piece.
   std::array<char, kRecord> record;
   std::size_t filled = 0, taken = 0;
-  for (std::size_t i = 0; i < pieces.size() && taken < kMostSealed; ++i) {
+  for (std::size_t i = 0; i < pieces.size() && taken < kMaxSealed; ++i) {
     std::string_view piece(static_cast<const char*>(pieces[i].iov_base),
-                           std::min(pieces[i].iov_len, kMostSealed - taken));
+                           std::min(pieces[i].iov_len, kMaxSealed - taken));
     taken += piece.size();
-    const bool last = i + 1 == pieces.size() || taken == kMostSealed;
+    const bool last = i + 1 == pieces.size() || taken == kMaxSealed;
     while (!piece.empty()) {
       std::size_t size = last ? piece.size() : piece.size() - piece.size() % kRecord;
       if (filled == 0 && size > 0) {

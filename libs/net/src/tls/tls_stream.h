@@ -15,7 +15,7 @@ namespace etcdpp::net {
 /// TLS over a socket. OpenSSL never touches the socket itself. A read makes no system call that would find nothing, and
 /// a write sends all its records with one. An idle stream has no buffer.
 ///
-/// A write takes at most kMostSealed bytes. The records that the socket does not accept wait in the stream (unsent()),
+/// A write takes at most kMaxSealed bytes. The records that the socket does not accept wait in the stream (unsent()),
 /// and further writes get kWouldBlock until they have left. So OpenSSL is never asked to repeat a write.
 ///
 /// An end without close_notify is an end like any other; HTTP has its own framing.
@@ -25,7 +25,7 @@ class TlsStream final : public ByteStream {
  public:
   /// The largest content of a record.
   static constexpr std::size_t kRecord = 16384;
-  static constexpr std::size_t kMostSealed = 5 * kRecord;
+  static constexpr std::size_t kMaxSealed = 5 * kRecord;
 
   enum class Progress { kDone, kWantsRead, kWantsWrite, kFailed };
 

@@ -117,7 +117,7 @@ TEST_CASE("tls stream: writes of any size pass a full socket in order, with a bo
     }
     CHECK((got == all));
     CHECK(most_unsent > 0);
-    CHECK(most_unsent < TlsStream::kMostSealed + 1000);
+    CHECK(most_unsent < TlsStream::kMaxSealed + 1000);
   }
 }
 

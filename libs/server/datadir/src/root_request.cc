@@ -20,7 +20,7 @@ constexpr std::string_view kRequestBegins = "etcdpp reset-root 1 ";
 constexpr std::string_view kRequestTaken = "taken\n";
 constexpr std::size_t kLongestRequestFile = 4096;
 /// The member removes a file that it finds before its lock. That does not happen again and again.
-constexpr int kMostSendings = 3;
+constexpr int kMaxSendings = 3;
 constexpr int kRequestFlags = O_RDWR | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
 
 Descriptor open_member_directory(const std::string& data_dir) {
@@ -103,7 +103,7 @@ base::Result<RootAnswer> send_root_request(const std::string& data_dir, std::str
   const std::string line = std::string(kRequestBegins) + std::string(hash) + "\n";
   const Descriptor directory = open_member_directory(data_dir);
   if (!directory) return base::errno_error(errno, path);
-  for (int sendings = 0; sendings < kMostSendings; ++sendings) {
+  for (int sendings = 0; sendings < kMaxSendings; ++sendings) {
     ETCDPP_ASSIGN(const Descriptor file, create_request(directory, path, line));
     // Whoever removes the name decides whether the request counts.
     while (has_request_name(directory, file))

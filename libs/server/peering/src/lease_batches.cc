@@ -21,7 +21,7 @@ constexpr const char* kBatchPath = "/etcdpp/leases";
 constexpr int kBatchesPerRoundTrip = 16;
 constexpr base::Duration kBetweenTrials = std::chrono::minutes(1);
 /// An element of a request has at most 13 bytes.
-constexpr std::size_t kLargestBatchBytes = 16 * LeaseBatches::kMostRenewals;
+constexpr std::size_t kLargestBatchBytes = 16 * LeaseBatches::kMaxRenewals;
 /// How long the renewals of a batch that are decided wait for the others.
 constexpr base::Duration kStragglerPatience = std::chrono::milliseconds(50);
 
@@ -78,7 +78,7 @@ void LeaseBatches::renew(raft::NodeId leader, lease::LeaseId id, Done<std::int64
   }
   if (thread_.now() < alone_until_) return send_alone(leader, {id, std::move(done)});
   gathered_.push_back({id, std::move(done)});
-  if (gathered_.size() == kMostRenewals) return send_gathered();
+  if (gathered_.size() == kMaxRenewals) return send_gathered();
   if (gathered_.size() > 1) return;
   // A timer is too coarse for a leader nearby. The task runs after the renewals that are already posted.
   if (next_batch_ > thread_.now() + net::TimerWheel::kTick / 4) return thread_.arm(*this, next_batch_);
@@ -143,8 +143,8 @@ void add_lease_batch_endpoint(net::HttpServer& server, Member& member) {
     if (request.method != "POST") return exchange->respond(net::method_not_allowed("POST"));
     LeaseList list;
     if (request.body.size() > kLargestBatchBytes || !list.ParseFromString(request.body) || list.checkpoints().empty() ||
-        std::cmp_greater(list.checkpoints_size(), LeaseBatches::kMostRenewals)) {
-      const std::string most = std::to_string(LeaseBatches::kMostRenewals);
+        std::cmp_greater(list.checkpoints_size(), LeaseBatches::kMaxRenewals)) {
+      const std::string most = std::to_string(LeaseBatches::kMaxRenewals);
       return exchange->respond(net::HttpResponse::text(400, "the body is no list of 1 to " + most + " leases\n"));
     }
     member.tasks().post([batch = std::make_shared<BatchAtLeader>(member, std::move(exchange), std::move(list)),

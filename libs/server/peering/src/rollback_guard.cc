@@ -17,7 +17,7 @@ namespace {
 /// The id of the member follows in hexadecimal. The answer is "TERM INDEX".
 constexpr std::string_view kHeardPath = "/etcdpp/heard/";
 /// The senders of messages are not checked, so they must not fill the memory.
-constexpr std::size_t kMostRememberedPeers = 1024;
+constexpr std::size_t kMaxRememberedPeers = 1024;
 
 }  // namespace
 
@@ -36,7 +36,7 @@ RollbackGuard::RollbackGuard(std::optional<Start> start, net::HttpServer& server
 bool RollbackGuard::admit(raft::Message& message) {
   remember(message);
   if (is_open()) return true;
-  if (held_.size() < kMostHeld) held_.push_back(std::move(message));
+  if (held_.size() < kMaxHeld) held_.push_back(std::move(message));
   if (held_.size() > 1) return false;
   net::OutgoingRequest question;
   question.target = start_->founded_now ? "/members" : std::string(kHeardPath) + base::hex(ports_.member.member_id);
@@ -56,7 +56,7 @@ void RollbackGuard::remember(const raft::Message& message) {
   using enum raft::MessageType;
   const bool acknowledges = message.type == kAppResp && message.index != 0;
   if (message.reject || !(acknowledges || message.type == kVoteResp || message.type == kHeartbeat)) return;
-  if (heard_.size() >= kMostRememberedPeers && !heard_.contains(message.from)) return;
+  if (heard_.size() >= kMaxRememberedPeers && !heard_.contains(message.from)) return;
   Heard& heard = heard_[message.from];
   heard.term = std::max(heard.term, message.term);
   // An entry that is not committed may be overwritten. The term is read last, so it is not older than the index.

@@ -21,7 +21,7 @@ namespace {
 
 constexpr auto kListAgainAfter = std::chrono::milliseconds(500);
 /// A hash covers the history since the last compaction, so it is taken again if a compaction has just come.
-constexpr int kMostVerifications = 3;
+constexpr int kMaxVerifications = 3;
 
 /// The hash of a running cluster, and an entry at which it had that revision or a later one.
 struct LiveState {
@@ -166,7 +166,7 @@ Outcome<> run_archive_verify(Session& session) {
     const auto restored = hash_of_restored(*sources, *live, (*scratch)->path(), clock, progress);
     const bool compacted = *live && (restored ? restored->compact_revision > (*live)->hash.compact_revision()
                                               : restored.error().code == mvcc::Errc::kCompacted);
-    if (compacted && round < kMostVerifications) continue;
+    if (compacted && round < kMaxVerifications) continue;
     if (!restored) return failed_offline(restored.error());
     if (session.flags.boolean("all") && sources->life != nullptr)
       if (const auto read = sources->reader.check_all(*sources->life, (*scratch)->path()); !read)

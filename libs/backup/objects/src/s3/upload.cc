@@ -8,7 +8,7 @@
 namespace etcdpp::objects {
 namespace {
 
-constexpr std::size_t kMostParts = 10'000;
+constexpr std::size_t kMaxParts = 10'000;
 constexpr const char* kMarkHeader = "x-amz-meta-upload";
 
 }  // namespace
@@ -61,7 +61,7 @@ base::Result<> Upload::begin_parts() {
 
 base::Result<> Upload::send_part() {
   if (upload_id_.empty()) ETCDPP_TRY(begin_parts());
-  if (etags_.size() == kMostParts) return base::errno_error(EFBIG, client_.address(key_));
+  if (etags_.size() == kMaxParts) return base::errno_error(EFBIG, client_.address(key_));
   const Query query{{"partNumber", std::to_string(etags_.size() + 1)}, {"uploadId", upload_id_}};
   ETCDPP_ASSIGN(const Answer answer, client_.call({.method = "PUT", .key = key_, .query = query, .body = gathered()}));
   etags_.push_back(answer.response.header("etag"));

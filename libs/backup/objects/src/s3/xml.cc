@@ -12,14 +12,14 @@ namespace etcdpp::objects {
 namespace {
 
 constexpr std::size_t kDeepestXml = 16;
-constexpr std::size_t kMostElements = 100'000;
+constexpr std::size_t kMaxElements = 100'000;
 
 /// Expat may call a handler even after it was told to stop.
 struct TreeBuilder {
   static TreeBuilder& of(void* data) { return *static_cast<TreeBuilder*>(data); }
 
   void begin(const char* name) {
-    if (open.size() > kDeepestXml || ++elements > kMostElements) return refuse();
+    if (open.size() > kDeepestXml || ++elements > kMaxElements) return refuse();
     open.push_back({.name = name});
   }
   void end() {

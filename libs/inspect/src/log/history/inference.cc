@@ -12,9 +12,9 @@ namespace {
 
 // See bound_by_swaps().
 constexpr std::size_t kConvincingSwaps = 8;
-constexpr std::size_t kMostSwaps = 64;
+constexpr std::size_t kMaxSwaps = 64;
 // If an entry may have made more revisions of the key than this, they are not examined.
-constexpr std::size_t kMostCandidates = 16;
+constexpr std::size_t kMaxCandidates = 16;
 
 bool is_unreadable(const EntryView& entry) {
   return entry.kind == "undecodable" || entry.kind == "unknown";
@@ -124,7 +124,7 @@ base::Result<Between> Inference::step_back(const EntryView& entry, Between after
 void Inference::note_swap(const EntryView& entry, std::int64_t revision) {
   each_compare(entry.body, [&](const Compare& compare) {
     if (compare.target != Compare::kMod || compare.wanted != Compare::kEqual || compare.number <= 0) return true;
-    if (swaps_.size() == kMostSwaps) swaps_.pop_back();
+    if (swaps_.size() == kMaxSwaps) swaps_.pop_back();
     swaps_.push_front({base::Bytes(compare.key), compare.number, revision});
     return false;
   });
@@ -256,12 +256,12 @@ base::Result<> Inference::judge(const EntryView& entry, const Outlook& outlook, 
   const Between possible{std::max(before.least + 1, revision_.least), revision_.most};
   const std::span<const std::int64_t> candidates = witness_->revisions_of_key(possible);
   std::vector<std::int64_t> fitting;
-  for (const std::int64_t revision : candidates.first(std::min(candidates.size(), kMostCandidates))) {
+  for (const std::int64_t revision : candidates.first(std::min(candidates.size(), kMaxCandidates))) {
     ETCDPP_ASSIGN(const bool fits, witness_->may_have_made(entry, revision));
     if (fits) fitting.push_back(revision);
   }
   const bool complete =
-      possible.empty() || (possible.least >= witness_->complete_from() && candidates.size() <= kMostCandidates);
+      possible.empty() || (possible.least >= witness_->complete_from() && candidates.size() <= kMaxCandidates);
   const bool made_revision = outlook.makes_revision == Answer::kYes || revision_.least > before.most;
   const bool wrote_key = outlook.doubt == nullptr && std::ranges::any_of(outlook.steps, [&](const Outlook::Step& each) {
                            return each.reached && (each.put || key_.exists() == Answer::kYes);

@@ -16,7 +16,7 @@ namespace {
 using database::Bucket;
 
 constexpr std::int64_t kBlockRevisions = 32;
-constexpr std::size_t kMostBlocks = 16;
+constexpr std::size_t kMaxBlocks = 16;
 
 std::uint64_t print_of(base::BytesView bytes) {
   return std::hash<base::BytesView>()(bytes);
@@ -213,7 +213,7 @@ base::Result<const Witness::Shape*> Witness::shape_of(std::int64_t revision) {
       shape.deleted.back() = kv.key;
     }));
     for (Shape& shape : block.shapes) std::ranges::sort(shape.puts, {}, &PutPrint::key);
-    if (blocks_.size() == kMostBlocks) blocks_.pop_back();
+    if (blocks_.size() == kMaxBlocks) blocks_.pop_back();
     blocks_.push_front(std::move(block));
   }
   return &blocks_.front().shapes[static_cast<std::size_t>(revision - first)];

@@ -7,7 +7,7 @@ namespace etcdpp::inspect::log {
 namespace {
 
 constexpr std::uint64_t kStretchBytes = 1 << 20;
-constexpr std::size_t kMostOpenSegments = 256;
+constexpr std::size_t kMaxOpenSegments = 256;
 
 base::Error changed_meanwhile(const std::string& path) {
   return {std::make_error_code(std::errc::io_error), path + " has changed while it was read; run the command again"};
@@ -97,7 +97,7 @@ std::uint64_t EffectiveLog::term_at(std::uint64_t index) const {
 base::Result<> EffectiveLog::read_bytes(std::size_t file, std::uint64_t offset, std::size_t size, base::Bytes& out) {
   auto source = sources_.find(file);
   if (source == sources_.end()) {
-    if (sources_.size() == kMostOpenSegments) sources_.erase(sources_.begin());
+    if (sources_.size() == kMaxOpenSegments) sources_.erase(sources_.begin());
     ETCDPP_ASSIGN(SegmentSource opened, SegmentSource::open(env_, files_.files[file]));
     source = sources_.emplace(file, std::move(opened)).first;
   }

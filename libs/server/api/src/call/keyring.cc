@@ -16,7 +16,7 @@ namespace {
 
 /// The jobs that may wait in each lane of the pool. At the default cost, one thread needs a minute for so many
 /// passwords.
-constexpr std::size_t kMostWaitingCredentials = 1024;
+constexpr std::size_t kMaxWaitingCredentials = 1024;
 
 base::Duration ttl_of_simple_tokens(const config::Config& config) {
   constexpr std::uint64_t kDefault = 300, kCentury = 3'155'760'000;
@@ -29,7 +29,7 @@ base::Duration ttl_of_simple_tokens(const config::Config& config) {
 Keyring::Keyring(const base::Clock& clock)
     : clock_(clock),
       bcrypt_cost_(credentials::kDefaultCost),
-      slow_work_(std::clamp(base::usable_processors() / 2, 1u, 4u), kMostWaitingCredentials) {}
+      slow_work_(std::clamp(base::usable_processors() / 2, 1u, 4u), kMaxWaitingCredentials) {}
 
 base::Result<std::unique_ptr<Keyring>> Keyring::open(const config::Config& config, base::Env& env,
                                                      const base::Clock& clock, base::Logger& logger) {

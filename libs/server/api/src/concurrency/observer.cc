@@ -10,7 +10,7 @@
 namespace etcdpp::server {
 namespace {
 
-constexpr std::size_t kMostUnsentOfObserver = 64 << 10;
+constexpr std::size_t kMaxUnsentOfObserver = 64 << 10;
 
 }  // namespace
 
@@ -68,7 +68,7 @@ bool Observer::tell(const etcdserverpb::ResponseHeader& header, const mvccpb::Ke
   *response.mutable_header() = header;
   *response.mutable_kv() = leader;
   call()->send_message(response.SerializeAsString());
-  behind_ = call()->pending_send_bytes() > kMostUnsentOfObserver;
+  behind_ = call()->pending_send_bytes() > kMaxUnsentOfObserver;
   if (behind_) watch_ = {};
   return !behind_;
 }

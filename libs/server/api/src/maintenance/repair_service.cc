@@ -15,7 +15,7 @@ namespace etcdpp::server {
 namespace {
 
 constexpr int kComparisonAttempts = 5;
-constexpr base::Duration kLeastHashPatience = std::chrono::minutes(1);
+constexpr base::Duration kMinHashPatience = std::chrono::minutes(1);
 
 /// How many other voters have each hash of the same revisions as `own`.
 std::map<std::uint32_t, std::size_t> count_hashes(const mvcc::KeyValueHash& own, const PeerAnswers& answers,
@@ -72,7 +72,7 @@ void RepairService::compare(net::CallRef call, const mvcc::KeyValueHash& own, in
         home, [this, call = std::move(call), own, attempts]() mutable { compare(std::move(call), own, attempts - 1); });
   };
   network_.ask_others(
-      hash_question(own.revision), std::max(kLeastHashPatience, hasher_.patience()),
+      hash_question(own.revision), std::max(kMinHashPatience, hasher_.patience()),
       [&home, judge = std::move(judge)](PeerAnswers answers) mutable {
         home.post([judge = std::move(judge), answers = std::move(answers)]() mutable { judge(answers); });
       });

@@ -63,7 +63,7 @@ bool Succession::admits(const raft::Message& message) {
       return !under_way() || message.reject || clock_.now() >= quiet_until_;
     case raft::MessageType::kPreVote:
       if (under_way()) return weigh_rival(message);
-      if (early_requests_.size() == kMostEarlyRequests) early_requests_.pop_front();
+      if (early_requests_.size() == kMaxEarlyRequests) early_requests_.pop_front();
       early_requests_.push_back({{.type = message.type,
                                   .to = message.to,
                                   .from = message.from,

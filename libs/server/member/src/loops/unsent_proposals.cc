@@ -19,7 +19,7 @@ std::uint64_t UnsentProposals::request_id(const raft::Entry& entry) {
 void UnsentProposals::keep(const std::vector<raft::Entry>& entries) {
   for (const raft::Entry& entry : entries) {
     const std::size_t cost = sizeof(raft::Proposal) + sizeof entry + entry.data.size();
-    if (bytes_ != 0 && bytes_ + cost > kMostBytes) continue;
+    if (bytes_ != 0 && bytes_ + cost > kMaxBytes) continue;
     const std::uint64_t id = request_id(entry);
     // From now on, the loss of a leader does not concern this request.
     if (!waiters_.set_proposed_at(id, base::Instant::max())) continue;

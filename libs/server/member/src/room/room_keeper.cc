@@ -11,10 +11,10 @@ constexpr base::Duration kLookAtDisks = std::chrono::seconds(1);
 /// While something does not fit, each moment may count.
 constexpr base::Duration kLookInNeed = std::chrono::milliseconds(100);
 /// A disk with less free space is full. It then needs twice as much to count as having room.
-constexpr std::uint64_t kLeastFreeSpace = 1U << 20;
+constexpr std::uint64_t kMinFreeSpace = 1U << 20;
 
 void note_free_space(std::atomic<bool>& full, std::uint64_t free) {
-  full = free < (full ? 2 * kLeastFreeSpace : kLeastFreeSpace);
+  full = free < (full ? 2 * kMinFreeSpace : kMinFreeSpace);
 }
 
 }  // namespace

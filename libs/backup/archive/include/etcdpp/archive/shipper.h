@@ -59,10 +59,10 @@ class Shipper {
   /// The number of complete segments with entries that are not sent yet.
   std::size_t unarchived_segments() const;
   /// The number of segments that a purge must leave, although `most` are enough for the log. Those that are not sent
-  /// yet stay, up to kMostWaiting more, and none if the disk of the log has less than kLeastFree left. 0 means all.
+  /// yet stay, up to kMaxWaiting more, and none if the disk of the log has less than kMinFree left. 0 means all.
   std::size_t segments_to_keep(std::size_t most) const;
-  static constexpr std::size_t kMostWaiting = 16;
-  static constexpr std::uint64_t kLeastFree = 1U << 30;
+  static constexpr std::size_t kMaxWaiting = 16;
+  static constexpr std::uint64_t kMinFree = 1U << 30;
 
  private:
   base::Result<> survey();

@@ -50,7 +50,7 @@ struct Question {
 class Console {
  public:
   /// Begins to read the files. It fails if a path has neither a database nor a log, or if there are more than
-  /// kMostPaths. `env` must outlive the console, and work in any thread.
+  /// kMaxPaths. `env` must outlive the console, and work in any thread.
   static base::Result<std::unique_ptr<Console>> open(base::Env& env, Subject subject);
   ~Console();
 
@@ -61,7 +61,7 @@ class Console {
   /// waits for all work, and shows it on `terminal`, if that is not empty.
   std::string report(const base::ProgressBar::Sink& terminal);
 
-  static constexpr std::size_t kMostPaths = 9;
+  static constexpr std::size_t kMaxPaths = 9;
 
  private:
   class Answers;

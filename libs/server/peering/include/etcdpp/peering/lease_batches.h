@@ -26,10 +26,10 @@ class PeerNetwork;
 /// the id of a lease, and in the answer its TTL, 0 if there is no such lease, or one of the two negative numbers below.
 ///
 /// Threads: the I/O thread of the peer port. Limit: each renewal belongs to an open call, and a request has at most
-/// kMostRenewals.
+/// kMaxRenewals.
 class LeaseBatches final : private net::Timer {
  public:
-  static constexpr std::size_t kMostRenewals = 2048;
+  static constexpr std::size_t kMaxRenewals = 2048;
   /// The member that was asked does not lead, or could not decide in time.
   static constexpr std::int64_t kRefused = -1;
   /// The renewal waits for the log or for apply. The others must not wait with it, so it is repeated alone.

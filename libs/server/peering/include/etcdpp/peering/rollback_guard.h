@@ -20,10 +20,10 @@ namespace etcdpp::server {
 /// others for these. One that has just founded the cluster asks whether it has served before. Without an answer, the
 /// messages pass, so a rollback can still go unnoticed.
 ///
-/// Threads: that of the peer port. Limit: beyond kMostHeld messages, further ones are dropped.
+/// Threads: that of the peer port. Limit: beyond kMaxHeld messages, further ones are dropped.
 class RollbackGuard {
  public:
-  static constexpr std::size_t kMostHeld = 64;
+  static constexpr std::size_t kMaxHeld = 64;
   using Answers = std::map<raft::NodeId, PeerAnswer>;
 
   /// What the directory had at the start.

@@ -24,10 +24,10 @@ namespace etcdpp::server {
 ///   - A member that is asked by one with a shorter log does not wait for its turn.
 ///   - A request that came before this member's own evidence is answered as soon as the evidence is complete.
 ///
-/// Threads: the raft loop. Limit: kMostEarlyRequests are remembered.
+/// Threads: the raft loop. Limit: kMaxEarlyRequests are remembered.
 class Succession {
  public:
-  static constexpr std::size_t kMostEarlyRequests = 16;
+  static constexpr std::size_t kMaxEarlyRequests = 16;
 
   /// All arguments must outlive this object.
   Succession(raft::RawNode& raft, Peers& peers, const base::Clock& clock, base::Logger& logger,

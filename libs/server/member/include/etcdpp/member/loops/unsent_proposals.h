@@ -15,11 +15,11 @@ namespace etcdpp::server {
 /// before any byte of them left. They wait here for the next leader, or for another attempt at the next tick. No other
 /// member has a copy, so none of them is applied twice.
 ///
-/// Threads: the raft loop. Limits: a proposal is kept only while somebody waits for its answer. Beyond kMostBytes,
+/// Threads: the raft loop. Limits: a proposal is kept only while somebody waits for its answer. Beyond kMaxBytes,
 /// proposals are dropped, and their requests time out.
 class UnsentProposals {
  public:
-  static constexpr std::size_t kMostBytes = 64U << 20;
+  static constexpr std::size_t kMaxBytes = 64U << 20;
 
   /// `tick` is the time between two ticks of raft.
   UnsentProposals(Waiters& waiters, base::Duration tick) : waiters_(waiters), tick_(tick) {}
