@@ -19,16 +19,20 @@ def compiler_version(compiler: str) -> str:
     return run(compiler, "-dumpfullversion").strip()
 
 
-def digest(library: Path) -> str:
-    """CMakeLists.txt counts too, because the profile is keyed by the batches that its order of files gives."""
-    paths = sorted(path for pattern in ("*.cc", "*.h", "CMakeLists.txt") for path in library.rglob(pattern))
+def digest(root: Path, folder: str) -> str:
+    """Of the sources that are built in this folder.
+
+    CMakeLists.txt counts too, because the profile is keyed by the batches that its order of files gives."""
+    home = next(root.glob(folder.replace("/", "/*/") + "/CMakeLists.txt"), root / folder / "CMakeLists.txt").parent
+    patterns = ("*.cc", "*.h", "CMakeLists.txt")
+    paths = sorted(path for pattern in patterns for path in home.rglob(pattern))
     return hashlib.sha256(b"".join(p.read_bytes() for p in paths if not p.stem.endswith("_test"))).hexdigest()[:16]
 
 
 def record(root: Path, version: str) -> None:
     with tarfile.open(root / "package/profile.tar.xz") as profile:
         folders = sorted({name.partition("/CMakeFiles/")[0] for name in profile.getnames()})
-    origin = {"gcc": version, "sources": {folder: digest(root / folder) for folder in folders}}
+    origin = {"gcc": version, "sources": {folder: digest(root, folder) for folder in folders}}
     (root / ORIGIN).write_text(json.dumps(origin, indent=2) + "\n")
 
 
@@ -37,7 +41,7 @@ def mismatches(root: Path, version: str) -> Iterator[str]:
     advice = "The server will be correct, but may be slower. bench/train makes a new profile."
     if origin["gcc"].split(".")[:2] != version.split(".")[:2]:
         yield f"the PGO profile is of GCC {origin['gcc']}, and GCC {version} cannot use it. {advice}"
-    if changed := [folder for folder, was in origin["sources"].items() if digest(root / folder) != was]:
+    if changed := [folder for folder, was in origin["sources"].items() if digest(root, folder) != was]:
         share = f"{len(changed)} of its {len(origin['sources'])} folders"
         yield f"the PGO profile is stale in {share}: {', '.join(changed)}. {advice}"
 
