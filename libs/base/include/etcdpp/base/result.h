@@ -15,14 +15,29 @@ namespace etcdpp::base {
 struct Error {
   std::error_code code;
   std::string context;
+  /// What the operator should do, in whole sentences without the last full stop. An outer layer that knows better
+  /// replaces it, so a message never gives two recipes.
+  std::string next_step;
 
   Error(std::error_code c, std::string where = {}) : code(c), context(std::move(where)) {}
   template <typename Enum>
     requires std::is_error_code_enum_v<Enum>
   Error(Enum e, std::string where = {}) : code(make_error_code(e)), context(std::move(where)) {}
 
+  // Not inline, because nearly every function would contain them.
+  Error(const Error& other);
+  Error(Error&& other) noexcept;
+  Error& operator=(const Error& other);
+  Error& operator=(Error&& other) noexcept;
+  ~Error();
+
+  /// The same error with this next step in place of its own.
+  Error with_next_step(std::string step) const;
+
   /// The text of the code, followed by the context if there is one: "text: context".
-  std::string message() const { return context.empty() ? code.message() : code.message() + ": " + context; }
+  std::string cause() const;
+  /// The cause, followed by the next step if there is one: "text: context. Next step".
+  std::string message() const;
 };
 
 /// Either a value, or the error that explains why there is none. The compiler warns if a Result is ignored.
