@@ -11,8 +11,10 @@ void Raft::stand_under(const Floor& floor) {
   if (has_bug(ClassicBug::kRefillInSameTerm) && term_ == floor.term + 1 && vote_ == kNone && log_.last_index() == 0) {
     term_ = floor.term;
   }
-  say_.info("{:x} has lost its log of the terms up to {}, and is under the floor [logterm: {}, index: {}]", id_,
-            floor.term, floor.log_term, floor.index == kNoLimit ? "any" : std::to_string(floor.index));
+  say_.info(
+      "{:x} has lost its WAL up to term {}, and until it has caught up votes only for candidates that have reached its "
+      "floor [logterm: {}, index: {}]",
+      id_, floor.term, floor.log_term, floor.index == kNoLimit ? "any" : std::to_string(floor.index));
   drop_floor_if_refilled();
 }
 

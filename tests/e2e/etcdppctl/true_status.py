@@ -71,7 +71,7 @@ def without_majority(members):
         return code, out
 
     def shows_endpoints(code, out):
-        states = (code, out.count("it waits for a majority"), out.count("does not answer: no process listens"))
+        states = (code, out.count("it waits for a quorum"), out.count("does not answer: no process listens"))
         return states == (1, 1, 2) and "etcdppctl recover --help" in out
 
     wait_until(

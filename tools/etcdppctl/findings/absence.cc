@@ -92,7 +92,7 @@ void look_at_mute_member(const MemberAnswer& answer, Findings& found) {
   if (answer.diverged() || answer.page.refilling || is_about_access(answer.obstacle)) return;
   if (answer.page.starting) {
     found.push_back(not_serving(answer, answer.page.has_leader ? "it is catching up after its start"
-                                                               : "it waits for a majority since its start"));
+                                                               : "it waits for a quorum since its start"));
   } else if (answer.obstacle == Obstacle::kNoGrpc) {
     found.push_back({"no-grpc",
                      {answer.subject()},

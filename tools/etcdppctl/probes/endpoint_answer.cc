@@ -53,7 +53,7 @@ Verdict verdict_of_call(const base::Error& error, bool of_login, bool tls, const
   // Errors of members begin with their program's name. gRPC makes up the others if something else answers.
   if (client::is_status(error) && error.context.starts_with("etcd")) return {Obstacle::kRefusal, error.context};
   if (facts.id != 0) {
-    if (facts.starting) return {Obstacle::kRefusal, "it waits for a majority since its start"};
+    if (facts.starting) return {Obstacle::kRefusal, "it waits for a quorum since its start"};
     const Obstacle kind = of_login && error.code == kDeadlineExceeded ? Obstacle::kLoginWaits : Obstacle::kNoGrpc;
     return {kind, std::string(words_of(kind))};
   }

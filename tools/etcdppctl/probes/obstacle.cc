@@ -64,7 +64,7 @@ constexpr ObstacleTexts texts_of(Obstacle obstacle) {
     case kNotPermitted:
       return {"not-permitted", "it does not permit the question"};
     case kLoginWaits:
-      return {"login-timed-out", "the login, which needs a majority of the members, had no answer in time"};
+      return {"login-timed-out", "the login, which needs a quorum, timed out"};
     case kNoGrpc:
       return {"no-grpc", "its page /metrics answers, but gRPC does not"};
     case kRefusal:

@@ -101,11 +101,11 @@ Command ui_command() {
       .arguments = "[<path>...]",
       .details =
           "Shows a cluster, data directories or snapshots in a browser: the members, the keys with their history,\n"
-          "what takes the space, and the frames of the log. It prints the address of a page on 127.0.0.1, and runs\n"
+          "what takes the space, and the frames of the WAL. It prints the address of a page on 127.0.0.1, and runs\n"
           "until it is interrupted. The page only reads; for a change, it shows the command.\n\n"
           "Without a path, it shows the cluster of --endpoints. For the views Keys and Space, it then downloads a\n"
           "snapshot into TMPDIR; with --prefix, it asks only for these keys. A path is a data directory, a\n"
-          "snapshot, a database or a log, of etcdpp or etcd, also a damaged one.",
+          "snapshot, a database or a WAL, of etcdpp or etcd, also a corrupt one.",
       .examples =
           "$ etcdppctl ui\n"
           "$ etcdppctl ui backup.db\n"

@@ -46,7 +46,7 @@ std::string why_unanswered(const base::Error& error) {
            "older than this command and needs an upgrade";
   if (error.code == std::errc::operation_in_progress)
     return "the member has not answered, so the new password may or may not hold; see whether the cluster has a "
-           "majority, and repeat this command";
+           "quorum, and repeat this command";
   return error.message() + (error.code == std::errc::permission_denied ? kAsOwner : "");
 }
 
@@ -67,7 +67,7 @@ Outcome<std::string> ask_member(const std::string& data_dir, const std::string& 
     if (!answer && obstacle.empty()) return fail(kError, readable_message(why_unanswered(answer.error())));
     if (!answer)
       return fail(kError, readable_message("the cluster has not confirmed the change (" + obstacle +
-                                           "); see whether it has a majority, and repeat this command"));
+                                           "); see whether it has a quorum, and repeat this command"));
     using enum server::RootAnswer::Kind;
     const std::string& text = answer->text;
     if (answer->kind == kDone) return text;
@@ -107,7 +107,7 @@ Command reset_root_command() {
       .details =
           "Gives root a new password, without the old one. Run it on the machine of a running member of etcdpp, as\n"
           "the member's user or as root. It needs no endpoint and no certificate, but the cluster must have a\n"
-          "majority. It also adds root, or grants it the role root, if that is missing.\n\n"
+          "quorum. It also adds root, or grants it the role root, if that is missing.\n\n"
           "A root that was added with --no-password cannot get a password while authentication is on. The user\n"
           "root-rescue then gets the password and the role root.",
       .examples = "$ etcdppctl auth reset-root --data-dir /var/lib/etcd",
