@@ -1,4 +1,4 @@
-// Any bytes as the name of an object in an archive, or as the contents of a piece, are read or refused.
+// Any bytes as the name of an object in an archive, or as the contents of a chunk, are read or refused.
 
 #include <cstdint>
 #include <cstdlib>
@@ -7,7 +7,7 @@
 #include <etcdpp/archive/names.h>
 #include <support/fault_env.h>
 
-#include "piece.h"
+#include "chunk.h"
 
 namespace {
 
@@ -17,7 +17,7 @@ bool is_read(const std::string& bytes, const archive::Item& item) {
   test::FaultEnv env;
   env.plant("/piece", bytes);
   const auto visit = [](const archive::EntryHead&, base::BytesView) { return base::Result<>(); };
-  return archive::read_piece(env.open("/piece", base::OpenMode::kReadOnly, 0).value(), item, visit).has_value();
+  return archive::read_chunk(env.open("/piece", base::OpenMode::kReadOnly, 0).value(), item, visit).has_value();
 }
 
 }  // namespace
@@ -25,7 +25,7 @@ bool is_read(const std::string& bytes, const archive::Item& item) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string bytes(reinterpret_cast<const char*>(data), size);
   const std::string line = bytes.substr(0, bytes.find('\n'));
-  static_cast<void>(archive::parse_life(line.substr(0, line.find('/'))));
+  static_cast<void>(archive::parse_timeline(line.substr(0, line.find('/'))));
   static_cast<void>(archive::parse_item(line.substr(line.find('/') + 1)));
 
   const archive::EntryHead head = archive::head_of(bytes);
@@ -33,9 +33,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       .end = {0, head.index, 1}, .after = head.index - 1, .term = head.term, .request = head.request()};
   static_cast<void>(is_read(bytes, item));
   // Within a frame with the right checksum, the bytes reach the parsers of entries and of moments.
-  packing::BytesSink piece;
-  wal::FrameEncoder().append(wal::RecordType::kCrc, bytes, piece.bytes);
-  archive::PieceWriter writer(piece, {}, {item.end});
-  if (!writer.add(bytes) || !writer.finish() || !is_read(piece.bytes, item)) std::abort();
+  packing::BytesSink chunk;
+  wal::FrameEncoder().append(wal::RecordType::kCrc, bytes, chunk.bytes);
+  archive::ChunkWriter writer(chunk, {}, {item.end});
+  if (!writer.add(bytes) || !writer.finish() || !is_read(chunk.bytes, item)) std::abort();
   return 0;
 }

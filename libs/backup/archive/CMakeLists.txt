@@ -1,5 +1,5 @@
 etcdpp_add_library(archive
-  SOURCES src/catalog.cc src/keeper.cc src/life.cc src/log_tail.cc src/names.cc src/outline.cc src/piece.cc
+  SOURCES src/catalog.cc src/maintenance.cc src/timeline.cc src/log_tail.cc src/names.cc src/coverage.cc src/chunk.cc
     src/reader.cc src/shipper.cc src/upload.cc
   DEPS etcdpp::base etcdpp::wal etcdpp::exchange etcdpp::packing etcdpp::objects
   PRIVATE_DEPS etcdpp::bolt etcdpp::proto fmt::fmt)

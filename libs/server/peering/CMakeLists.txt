@@ -6,7 +6,7 @@ etcdpp_add_library(peering
     src/join/discovery_dns.cc src/join/discovery_registry.cc src/join/joining.cc
     src/room_news.cc
     src/repair_watch.cc src/sound_member.cc
-    src/join/new_id.cc src/running_cluster.cc src/replacements.cc src/rollback_guard.cc src/lives.cc
+    src/join/new_id.cc src/running_cluster.cc src/replacements.cc src/rollback_guard.cc src/timelines.cc
     src/restore_guard.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::mvcc etcdpp::lease etcdpp::net etcdpp::transport
     etcdpp::metrics etcdpp::state etcdpp::repair etcdpp::datadir etcdpp::member etcdpp::member_tls etcdpp::messages

@@ -189,7 +189,7 @@ class Server::Running {
   std::unique_ptr<ConcurrencyService> concurrency_;
   std::unique_ptr<GrpcMetrics> grpc_metrics_;
   std::unique_ptr<MetricsPage> metrics_page_;
-  std::optional<Lives> lives_;
+  std::optional<Timelines> timelines_;
   std::unique_ptr<Archiver> archiver_;  // null without --wal-archive
   std::optional<Replacements> replacements_;     // empty without a network
   std::optional<RepairService> repair_service_;  // the same
@@ -430,10 +430,10 @@ void Server::Running::add_repairs(base::Env& env, bool existed) {
 }
 
 void Server::Running::add_archive(base::Env& env, std::optional<Archiver::Target> target) {
-  lives_.emplace(member_->basics(), member_->cluster(), env, tls_.peers);
-  if (network_) lives_->add_endpoint(network_->http(), readers_);
+  timelines_.emplace(member_->basics(), member_->cluster(), env, tls_.peers);
+  if (network_) timelines_->add_endpoint(network_->http(), readers_);
   if (!target) return;
-  archiver_ = std::make_unique<Archiver>(*member_, *lives_, env, *std::move(target));
+  archiver_ = std::make_unique<Archiver>(*member_, *timelines_, env, *std::move(target));
   metrics_page_->add([this](Families& families) { archiver_->collect(families); });
 }
 

@@ -249,7 +249,7 @@ class JsonPrinter final : public Printer {
     Object object;
     object.raw("sources", array(report.history.members, [](const recovery::MemberFiles& files) { return json_quote(files.directory); }));
     if (report.point) object.number("revision", report.point->revision).raw("index", std::to_string(report.point->index));
-    if (!report.life.empty()) object.text("life", report.life);
+    if (!report.timeline.empty()) object.text("life", report.timeline);
     if (report.moment) object.text("time", base::rfc3339(report.moment->wall_milliseconds));
     object.raw("reasons", array(report.reasons(), json_quote)).raw("notes", array(report.notes(), json_quote));
     if (report.dry_run) object.raw("reachable", array(report.ranges, [](const recovery::RevisionRange& range) { return Object().number("first", range.first).number("last", range.last).str(); }));

@@ -29,7 +29,7 @@ struct PastReport {
   std::string start{};
   CommandsAfterRestore commands{};
   /// The id of the life in the archive, if one was used.
-  std::string life{};
+  std::string timeline{};
 
   /// A row for each source, with the columns kPastHeadings.
   std::vector<std::vector<std::string>> rows() const;

@@ -24,30 +24,31 @@ struct Goal {
   bool is_after(const wal::Moment& moment) const { return index ? *index > moment.index : revision > moment.revision; }
 };
 
-Goal goal_of(const PastWish& wish, const recovery::Times& times, const archive::Outline& outline) {
+Goal goal_of(const PastWish& wish, const recovery::Times& times, const archive::Coverage& coverage) {
   const recovery::WantedState& state = wish.state;
   if (state.index) return {fmt::format("entry {}", *state.index), state.index};
   if (state.revision) return {fmt::format("revision {}", *state.revision), std::nullopt, *state.revision};
   if (state.time && times.before) return {"the state of " + base::rfc3339(*state.time), times.before->index};
   if (state.time) return {"the state of " + base::rfc3339(*state.time)};
-  const std::vector<archive::Stretch> stretches = outline.stretches();
-  const wal::Moment newest = wish.latest || stretches.empty() ? *times.last : stretches.back().last;
+  const std::vector<archive::RecoveryWindow> windows = coverage.windows();
+  const wal::Moment newest = wish.latest || windows.empty() ? *times.last : windows.back().last;
   return {fmt::format("the newest state, revision {},", newest.revision), newest.index};
 }
 
 std::optional<base::Error> shortfall_for(const Goal& goal, const PastSources& sources) {
-  const archive::Outline outline = sources.life->outline();
+  const archive::Coverage coverage = sources.timeline->coverage();
   std::string reachable;
   std::optional<wal::Moment> nearest;
-  for (const archive::Stretch& stretch : outline.stretches()) {
-    if (!goal.is_before(stretch.first) && !goal.is_after(stretch.last)) return std::nullopt;
-    reachable += (reachable.empty() ? "" : " and ") + archive::describe(stretch);
-    if (goal.is_after(stretch.last)) nearest = stretch.last;
+  for (const archive::RecoveryWindow& window : coverage.windows()) {
+    if (!goal.is_before(window.first) && !goal.is_after(window.last)) return std::nullopt;
+    reachable += (reachable.empty() ? "" : " and ") + archive::describe(window);
+    if (goal.is_after(window.last)) nearest = window.last;
   }
-  std::string text = fmt::format("{} cannot be reached; {} has {}.", goal.name, sources.reader.address(*sources.life),
-                                 reachable.empty() ? "nothing that can be restored" : reachable);
+  std::string text =
+      fmt::format("{} cannot be reached; {} has {}.", goal.name, sources.reader.address(*sources.timeline),
+                  reachable.empty() ? "nothing that can be restored" : reachable);
   for (const std::string& fault : sources.reader.faults() | std::views::take(kMaxFaultsShown)) text += " " + fault;
-  const std::vector<archive::Gap> gaps = outline.gaps();
+  const std::vector<archive::Gap> gaps = coverage.gaps();
   if (const auto gap = std::ranges::find(gaps, nearest, &archive::Gap::before); gap != gaps.end()) {
     text += " There is a gap: " + archive::describe(*gap) + ".";
   } else if (nearest) {
@@ -61,42 +62,42 @@ std::optional<base::Error> shortfall_for(const Goal& goal, const PastSources& so
 }
 
 /// If the entries after a moment are lost, nothing tells for how long its state has lasted.
-bool ends_in_gap(const recovery::Times& times, std::int64_t time, const archive::Catalog& life) {
+bool ends_in_gap(const recovery::Times& times, std::int64_t time, const archive::Catalog& timeline) {
   const auto& moment = times.before;
   return moment && moment->wall_milliseconds < time && moment->index < times.last->index &&
-         !life.piece_after(moment->index);
+         !timeline.chunk_after(moment->index);
 }
 
 }  // namespace
 
 base::Result<FetchedPast> fetch_past(PastSources& sources, const PastWish& wish, const std::string& scratch) {
-  archive::Catalog& life = *sources.life;
-  const archive::Outline outline = life.outline();
-  const std::vector<wal::Moment> beginnings = outline.beginnings();
-  // The first pieces of a life have the end of the chapters before it.
-  const archive::Span bridge{0, life.items.front().end.index};
+  archive::Catalog& timeline = *sources.timeline;
+  const archive::Coverage coverage = timeline.coverage();
+  const std::vector<wal::Moment> starting_points = coverage.starting_points();
+  // The first chunks of a timeline have the end of the chapters before it.
+  const archive::Span bridge{0, timeline.items.front().end.index};
   FetchedPast fetched;
   recovery::Times& times = fetched.times;
-  times.first = beginnings.empty() ? life.items.front().end : beginnings.front();
-  times.last = outline.newest();
+  times.first = starting_points.empty() ? timeline.items.front().end : starting_points.front();
+  times.last = coverage.newest();
   if (wish.state.time) {
-    ETCDPP_ASSIGN(const auto around, sources.reader.around(life, *wish.state.time, scratch));
+    ETCDPP_ASSIGN(const auto around, sources.reader.around(timeline, *wish.state.time, scratch));
     times.before = around.before;
     times.after = around.after;
     if (!times.before && sources.older.empty() && sources.reader.faults().empty())
       return before_all_times(times, *wish.state.time);
   }
-  const Goal goal = goal_of(wish, times, outline);
-  if (wish.state.time && ends_in_gap(times, *wish.state.time, life))
+  const Goal goal = goal_of(wish, times, coverage);
+  if (wish.state.time && ends_in_gap(times, *wish.state.time, timeline))
     if (const auto why = shortfall_for({goal.name, *goal.index + 1}, sources)) return *why;
 
   const bool is_alone = sources.files.empty() && sources.older.empty();
   if (const auto why = shortfall_for(goal, sources); why && is_alone) return *why;
-  archive::Span span = goal.index ? archive::Span{*goal.index, *goal.index} : life.span_of(goal.revision);
+  archive::Span span = goal.index ? archive::Span{*goal.index, *goal.index} : timeline.span_of(goal.revision);
   span.to = std::max(span.to, span.from == 0 ? bridge.to : 0);
-  ETCDPP_ASSIGN(fetched.directories, sources.reader.fetch(life, span, scratch));
+  ETCDPP_ASSIGN(fetched.directories, sources.reader.fetch(timeline, span, scratch));
   if (wish.dry_run && !sources.older.empty()) {
-    ETCDPP_ASSIGN(const auto more, sources.reader.fetch(life, bridge, scratch));
+    ETCDPP_ASSIGN(const auto more, sources.reader.fetch(timeline, bridge, scratch));
     fetched.directories.insert(fetched.directories.end(), more.begin(), more.end());
   }
   fetched.shortfall = shortfall_for(goal, sources);

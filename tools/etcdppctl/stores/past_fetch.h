@@ -10,12 +10,12 @@
 
 namespace etcdpp::ctl {
 
-/// What the chosen life has for a wish.
+/// What the chosen timeline has for a wish.
 struct FetchedPast {
   /// For recovery::read_history().
   std::vector<std::string> directories{};
   recovery::Times times{};
-  /// Why the life alone does not lead to the state. Other files may.
+  /// Why the timeline alone does not lead to the state. Other files may.
   std::optional<base::Error> shortfall{};
 };
 

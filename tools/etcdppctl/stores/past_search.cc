@@ -52,7 +52,7 @@ struct PastSearch {
     return report;
   }
 
-  /// A life is later than the chapters of format 1.
+  /// A timeline is later than the chapters of format 1.
   void add_times(recovery::Times& times) const {
     const recovery::Times& later = fetched.times;
     if (!later.last) return;
@@ -95,10 +95,10 @@ struct PastSearch {
   }
 };
 
-/// Only a part of a life is fetched, and the names of its objects tell the rest.
-std::vector<RevisionRange> with_stretches(std::vector<RevisionRange> ranges, const archive::Catalog& life) {
-  for (const archive::Stretch& stretch : life.outline().stretches())
-    ranges.push_back({stretch.first.revision, stretch.last.revision});
+/// Only a part of a timeline is fetched, and the names of its objects tell the rest.
+std::vector<RevisionRange> with_windows(std::vector<RevisionRange> ranges, const archive::Catalog& timeline) {
+  for (const archive::RecoveryWindow& window : timeline.coverage().windows())
+    ranges.push_back({window.first.revision, window.last.revision});
   std::ranges::sort(ranges, {}, &RevisionRange::first);
   std::vector<RevisionRange> joined;
   for (const RevisionRange& range : ranges) {
@@ -128,12 +128,12 @@ base::Result<PastReport> find_past_state(PastSources& sources, const PastWish& w
   // It is removed at the end, to make room for the data directory.
   ETCDPP_ASSIGN(const auto work, base::TemporaryDirectory::create(base::posix_env(), scratch + "/search", ""));
   FetchedPast fetched;
-  if (sources.life != nullptr) {
+  if (sources.timeline != nullptr) {
     ETCDPP_ASSIGN(fetched, fetch_past(sources, wish, work.path()));
   }
   std::vector<std::string> paths;
-  if (sources.life == nullptr || fetched.shortfall || wish.dry_run) paths = sources.older;
-  const bool may_skip_chapters = (!paths.empty() || sources.life == nullptr) && !wish.dry_run && !wish.latest;
+  if (sources.timeline == nullptr || fetched.shortfall || wish.dry_run) paths = sources.older;
+  const bool may_skip_chapters = (!paths.empty() || sources.timeline == nullptr) && !wish.dry_run && !wish.latest;
   paths.insert(paths.end(), fetched.directories.begin(), fetched.directories.end());
   paths.insert(paths.end(), sources.files.begin(), sources.files.end());
 
@@ -148,9 +148,9 @@ base::Result<PastReport> find_past_state(PastSources& sources, const PastWish& w
     return error;
   }
   name_objects(*found, sources);
-  if (sources.life != nullptr) {
-    found->life = archive::id_of(sources.life->life);
-    if (wish.dry_run) found->ranges = with_stretches(std::move(found->ranges), *sources.life);
+  if (sources.timeline != nullptr) {
+    found->timeline = archive::id_of(sources.timeline->timeline);
+    if (wish.dry_run) found->ranges = with_windows(std::move(found->ranges), *sources.timeline);
   }
   return found;
 }

@@ -23,7 +23,7 @@ struct PastWish {
 };
 
 /// Fetches what the state needs into `scratch`, and makes the state. Except in a dry run, `rows` gets it.
-/// The life must be chosen.
+/// The timeline must be chosen.
 ///
 /// The state is exactly the wanted one. If an object that it needs is missing or damaged, and nothing else has its
 /// entries, the error is recovery::Errc::kUnreachable, and names the gap.

@@ -20,14 +20,14 @@ std::vector<std::string> chapters_in(const std::string& place) {
   return names;
 }
 
-/// Returns whether the place is an archive, or the folder of one life.
+/// Returns whether the place is an archive, or the folder of one timeline.
 base::Result<bool> add_archive(archive::Reader& reader, std::string place) {
   if (!objects::is_in_bucket(place) && !base::posix_env().list(place)) return false;
   if (place.size() > 1 && place.ends_with('/')) place.pop_back();
   const std::size_t name_at = place.rfind('/') + 1;
-  const auto life = archive::parse_life(place.substr(name_at));
-  ETCDPP_ASSIGN(auto store, objects::open_store(life ? place.substr(0, name_at) : place));
-  return reader.add(std::move(store), life);
+  const auto timeline = archive::parse_timeline(place.substr(name_at));
+  ETCDPP_ASSIGN(auto store, objects::open_store(timeline ? place.substr(0, name_at) : place));
+  return reader.add(std::move(store), timeline);
 }
 
 }  // namespace
@@ -38,10 +38,10 @@ base::Result<PastSources> PastSources::open(const std::vector<std::string>& plac
   ETCDPP_ASSIGN(auto identities, packing::read_identities(identity_files));
   PastSources sources(archive::Reader(base::posix_env(), std::move(identities), progress));
   for (const std::string& place : places) {
-    ETCDPP_ASSIGN(const bool has_lives, add_archive(sources.reader, place));
+    ETCDPP_ASSIGN(const bool has_timelines, add_archive(sources.reader, place));
     if (!chapters_in(place).empty()) {
       sources.older.push_back(place);
-    } else if (!has_lives) {
+    } else if (!has_timelines) {
       sources.files.push_back(place);
     }
   }
@@ -67,12 +67,12 @@ base::Result<> PastSources::unpack_snapshots(const std::vector<std::string>& ide
 std::vector<archive::Catalog*> PastSources::candidates() {
   base::Env& env = base::posix_env();
   std::vector<archive::Catalog*> all, of_cluster;
-  for (archive::Catalog& catalog : reader.lives()) {
+  for (archive::Catalog& catalog : reader.timelines()) {
     all.push_back(&catalog);
     for (const std::string& path : files) {
       const auto owner =
           wal::read_metadata(env, env.exists(wal::wal_directory(path)) ? wal::wal_directory(path) : path);
-      if (!owner || owner->cluster_id != catalog.life.cluster_id) continue;
+      if (!owner || owner->cluster_id != catalog.timeline.cluster_id) continue;
       of_cluster.push_back(&catalog);
       break;
     }
@@ -87,53 +87,54 @@ bool PastSources::is_continued_by(const archive::Catalog& catalog) const {
   };
   for (const std::string& place : older)
     for (const std::string& name : chapters_in(place))
-      if (wal::parse_chapter_name(name)->cluster_id == catalog.life.cluster_id)
+      if (wal::parse_chapter_name(name)->cluster_id == catalog.timeline.cluster_id)
         static_cast<void>(
             wal::visit_moments(base::posix_env(), place + "/" + name + "/" + wal::kMomentsFile, keep_last));
   if (!last) return false;
   // In one history, the cluster is not behind that moment at a later time.
   const auto later = std::ranges::find_if(catalog.items, [&](const archive::Item& item) {
-    return item.is_piece() && item.end.wall_milliseconds > last->wall_milliseconds;
+    return item.is_chunk() && item.end.wall_milliseconds > last->wall_milliseconds;
   });
   return later == catalog.items.end() || (later->end.index >= last->index && archive::fit_together(*last, later->end));
 }
 
-Outcome<> PastSources::choose_life(const std::string& wanted) {
-  std::vector<archive::Catalog>& lives = reader.lives();
-  if (wanted == kLifeOfFormat1 ? !older.empty() : wanted.empty() && lives.empty()) return {};
+Outcome<> PastSources::choose_timeline(const std::string& wanted) {
+  std::vector<archive::Catalog>& timelines = reader.timelines();
+  if (wanted == kTimelineOfFormat1 ? !older.empty() : wanted.empty() && timelines.empty()) return {};
   std::string id = wanted;
   for (const std::string& path : files)
-    if (const auto own = archive::read_life(base::posix_env(), path); own && id.empty()) id = archive::id_of(*own);
+    if (const auto own = archive::read_timeline(base::posix_env(), path); own && id.empty()) id = archive::id_of(*own);
   if (!id.empty()) {
-    const auto found = std::ranges::find_if(lives, [&](const archive::Catalog& one) {
-      return id == archive::id_of(one.life) || id == archive::folder_of(one.life);
+    const auto found = std::ranges::find_if(timelines, [&](const archive::Catalog& one) {
+      return id == archive::id_of(one.timeline) || id == archive::folder_of(one.timeline);
     });
-    if (found == lives.end())
+    if (found == timelines.end())
       return fail(kError, fmt::format("no archive here has the life {}{}. Add one of these:{}", readable_message(id),
-                                      wanted.empty() ? " of the data directory" : "", list_of_lives()));
-    life = &*found;
-    if (!is_continued_by(*life)) older.clear();
+                                      wanted.empty() ? " of the data directory" : "", list_of_timelines()));
+    timeline = &*found;
+    if (!is_continued_by(*timeline)) older.clear();
     return {};
   }
   if (const auto possible = candidates();
       possible.size() == 1 && (older.empty() || is_continued_by(*possible.front()))) {
-    life = possible.front();
+    timeline = possible.front();
     return {};
   }
   return fail(
       kError,
       "the archive has several lives, because a cluster has begun again or several share it. Add one of these:" +
-          list_of_lives());
+          list_of_timelines());
 }
 
-std::string PastSources::list_of_lives() {
+std::string PastSources::list_of_timelines() {
   std::string text;
-  if (!older.empty()) text += fmt::format("\n  --life {:16}   what earlier releases have archived", kLifeOfFormat1);
-  for (const archive::Catalog& catalog : reader.lives()) {
+  if (!older.empty()) text += fmt::format("\n  --life {:16}   what earlier releases have archived", kTimelineOfFormat1);
+  for (const archive::Catalog& catalog : reader.timelines()) {
     const wal::Moment& newest = catalog.items.back().end;
-    text += fmt::format("\n  --life {}   cluster {:x}, from {} to {}, up to revision {}", archive::id_of(catalog.life),
-                        catalog.life.cluster_id, base::rfc3339(catalog.life.began_milliseconds),
-                        base::rfc3339(newest.wall_milliseconds), newest.revision);
+    text +=
+        fmt::format("\n  --life {}   cluster {:x}, from {} to {}, up to revision {}", archive::id_of(catalog.timeline),
+                    catalog.timeline.cluster_id, base::rfc3339(catalog.timeline.began_milliseconds),
+                    base::rfc3339(newest.wall_milliseconds), newest.revision);
   }
   return text.empty() ? " (there is none)" : text;
 }

@@ -16,10 +16,10 @@ namespace etcdpp::ctl {
 
 inline constexpr FlagSpec kIdentityFlag{"identity", 0, FlagKind::kList, "",
                                         "file with the secret key (of age) for what is encrypted"};
-inline constexpr FlagSpec kLifeFlag{"life", 0, FlagKind::kText, "",
-                                    "id of the life to use, if an archive has several; `archive list` shows them"};
+inline constexpr FlagSpec kTimelineFlag{"life", 0, FlagKind::kText, "",
+                                        "id of the life to use, if an archive has several; `archive list` shows them"};
 /// The value of --life for the chapters of format 1, which have no id.
-inline constexpr const char* kLifeOfFormat1 = "format-1";
+inline constexpr const char* kTimelineOfFormat1 = "format-1";
 
 /// The places that a user has named for the past of a cluster: archives, in directories or buckets, and other files.
 class PastSources {
@@ -28,9 +28,9 @@ class PastSources {
   static base::Result<PastSources> open(const std::vector<std::string>& places,
                                         const std::vector<std::string>& identity_files, base::ProgressBar& progress);
 
-  /// Decides on one life: that of --life, that of a data directory among the places, or the only one. Otherwise it
+  /// Decides on one timeline: that of --life, that of a data directory among the places, or the only one. Otherwise it
   /// fails with a list.
-  Outcome<> choose_life(const std::string& wanted);
+  Outcome<> choose_timeline(const std::string& wanted);
   /// Replaces the packed snapshots among `files` by plain copies in `scratch`.
   base::Result<> unpack_snapshots(const std::vector<std::string>& identity_files, const std::string& scratch,
                                   base::ProgressBar& progress);
@@ -39,20 +39,20 @@ class PastSources {
   std::string about_objects(std::string text) const;
 
   archive::Reader reader;
-  /// The chosen life, or null.
-  archive::Catalog* life = nullptr;
+  /// The chosen timeline, or null.
+  archive::Catalog* timeline = nullptr;
   /// The places that are no archives.
   std::vector<std::string> files;
-  /// Archives with chapters of format 1. After choose_life(), only those that lead to the life remain.
+  /// Archives with chapters of format 1. After choose_timeline(), only those that lead to the timeline remain.
   std::vector<std::string> older;
 
  private:
   explicit PastSources(archive::Reader archives) : reader(std::move(archives)) {}
-  /// The lives to which the data directories and logs among `files` may belong.
+  /// The timelines to which the data directories and logs among `files` may belong.
   std::vector<archive::Catalog*> candidates();
-  /// Whether `older` has the same history as the life.
+  /// Whether `older` has the same history as the timeline.
   bool is_continued_by(const archive::Catalog& catalog) const;
-  std::string list_of_lives();
+  std::string list_of_timelines();
 
   std::vector<UnpackedSnapshot> unpacked_;
 };

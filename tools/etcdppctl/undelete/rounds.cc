@@ -10,22 +10,22 @@
 namespace etcdpp::ctl::undelete {
 
 std::vector<Round> rounds_for(const PastSources& places, const Wish& wish) {
-  if (places.life == nullptr) return {{.with_format_1 = true}};
-  if (wish.revision > 0) return {{places.life->span_of(wish.revision), true}};
-  const archive::Outline outline = places.life->outline();
-  const std::vector<archive::Stretch> stretches = outline.stretches();
-  const std::vector<wal::Moment> beginnings = outline.beginnings();
+  if (places.timeline == nullptr) return {{.with_format_1 = true}};
+  if (wish.revision > 0) return {{places.timeline->span_of(wish.revision), true}};
+  const archive::Coverage coverage = places.timeline->coverage();
+  const std::vector<archive::RecoveryWindow> windows = coverage.windows();
+  const std::vector<wal::Moment> starting_points = coverage.starting_points();
   std::vector<Round> rounds;
-  for (const auto& [first, last] : stretches | std::views::reverse) {
+  for (const auto& [first, last] : windows | std::views::reverse) {
     std::size_t count = 0;
-    for (const wal::Moment& beginning : beginnings | std::views::reverse) {
+    for (const wal::Moment& beginning : starting_points | std::views::reverse) {
       if (beginning.index < first.index || beginning.index > last.index) continue;
       if (beginning == first || (!wish.all && std::has_single_bit(++count)))
         rounds.push_back({archive::Span{beginning.index, last.index}});
     }
   }
   if (rounds.empty() || !places.older.empty())
-    rounds.insert(wish.all ? rounds.begin() : rounds.end(), {archive::Span{0, outline.newest()->index}, true});
+    rounds.insert(wish.all ? rounds.begin() : rounds.end(), {archive::Span{0, coverage.newest()->index}, true});
   return rounds;
 }
 
@@ -33,9 +33,9 @@ base::Result<std::vector<Source>> sources_of(const Round& round, PastSources& pl
                                              const Workplace& place) {
   std::vector<std::string> paths, doubts;
   if (round.span) {
-    ETCDPP_ASSIGN(paths, places.reader.fetch(*places.life, *round.span, place.scratch));
+    ETCDPP_ASSIGN(paths, places.reader.fetch(*places.timeline, *round.span, place.scratch));
     doubts = places.reader.faults();
-    for (const archive::Gap& gap : places.life->outline().gaps())
+    for (const archive::Gap& gap : places.timeline->coverage().gaps())
       if (gap.last_entry > round.span->from)
         doubts.push_back("The archive has a gap, so values may be outdated: " + archive::describe(gap) + ".");
   }

@@ -10,7 +10,7 @@ namespace etcdpp::ctl::undelete {
 
 /// A part of the named places. An archive may be large and far away, so its newest part is tried first.
 struct Round {
-  /// What is fetched of the life.
+  /// What is fetched of the timeline.
   std::optional<archive::Span> span{};
   bool with_format_1 = false;
 };

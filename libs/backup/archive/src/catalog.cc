@@ -18,22 +18,21 @@ auto items_after(const std::vector<Item>& items, std::uint64_t index) {
 
 }  // namespace
 
-Outline Catalog::outline() const {
-  Outline all(life);
+Coverage Catalog::coverage() const {
+  Coverage all(timeline);
   for (const Item& item : items) all.add(item);
   return all;
 }
 
 Span Catalog::span_of(std::int64_t revision) const {
-  const Outline all = outline();
-  for (const Stretch& stretch : all.stretches()) {
-    if (stretch.first.revision == revision && stretch.first.index != 0)
-      return {stretch.first.index, stretch.first.index};
-    if (stretch.last.revision >= revision) break;
+  const Coverage all = coverage();
+  for (const RecoveryWindow& window : all.windows()) {
+    if (window.first.revision == revision && window.first.index != 0) return {window.first.index, window.first.index};
+    if (window.last.revision >= revision) break;
   }
   // A database of this very revision may have later entries, such as those of leases.
   Span span;
-  for (const wal::Moment& beginning : all.beginnings())
+  for (const wal::Moment& beginning : all.starting_points())
     if (beginning.revision < revision) span.from = beginning.index;
   for (const Item& item : items) {
     span.to = item.end.index;
@@ -42,13 +41,13 @@ Span Catalog::span_of(std::int64_t revision) const {
   return span;
 }
 
-std::optional<Item> Catalog::database_for(std::uint64_t index) const {
+std::optional<Item> Catalog::snapshot_for(std::uint64_t index) const {
   for (const Item& item : items | std::views::reverse)
-    if (!item.is_piece() && item.end.index <= index) return item;
+    if (!item.is_chunk() && item.end.index <= index) return item;
   return std::nullopt;
 }
 
-std::optional<Item> Catalog::piece_after(std::uint64_t index) const {
+std::optional<Item> Catalog::chunk_after(std::uint64_t index) const {
   for (const Item& item : items_after(items, index) | std::views::reverse)
     if (item.continues(index)) return item;
   return std::nullopt;
@@ -61,9 +60,9 @@ std::optional<std::uint64_t> Catalog::next_log_after(std::uint64_t index) const 
   return lowest;
 }
 
-std::string describe(const Stretch& stretch) {
-  return fmt::format("the revisions {} to {} ({} to {})", stretch.first.revision, stretch.last.revision,
-                     base::rfc3339(stretch.first.wall_milliseconds), base::rfc3339(stretch.last.wall_milliseconds));
+std::string describe(const RecoveryWindow& window) {
+  return fmt::format("the revisions {} to {} ({} to {})", window.first.revision, window.last.revision,
+                     base::rfc3339(window.first.wall_milliseconds), base::rfc3339(window.last.wall_milliseconds));
 }
 
 std::string describe(const Gap& gap) {

@@ -20,7 +20,7 @@ Catalog random_catalog(base::Random& random) {
   for (std::uint64_t count = 1 + random.below(20); count > 0; --count) {
     const std::uint64_t after = random.below(40);
     Item item{.end = moment_at(after + 1 + random.below(6))};
-    if (!random.one_in(4)) item = {.kind = Item::Kind::kPiece, .end = item.end, .after = after};
+    if (!random.one_in(4)) item = {.kind = Item::Kind::kChunk, .end = item.end, .after = after};
     catalog.items.push_back(item);
   }
   std::ranges::sort(catalog.items, {}, name_of);
@@ -32,7 +32,7 @@ std::set<std::uint64_t> reachable_in(const Catalog& catalog) {
   std::set<std::uint64_t> reached;
   for (std::uint64_t index = 0; index < 50; ++index) {
     for (const Item& item : catalog.items) {
-      const bool begins = item.is_piece() ? item.after == 0 && index == 0 : item.end.index == index;
+      const bool begins = item.is_chunk() ? item.after == 0 && index == 0 : item.end.index == index;
       if (begins || (reached.contains(index - 1) && item.continues(index - 1))) reached.insert(index);
     }
   }
@@ -42,16 +42,16 @@ std::set<std::uint64_t> reachable_in(const Catalog& catalog) {
 }  // namespace
 
 TEST_CASE("archive names: they are those of the format, and no others are ours") {
-  const Life life{1'772'366'400'250, 0xc1, 0xabc};
-  const Item piece{Item::Kind::kPiece, {1'772'366'405'000, 12, 7}, 0xa1, 0xf, 300, true, 9, 0xb, 2, 0xd};
-  CHECK(path_of(life, piece) ==
+  const Timeline timeline{1'772'366'400'250, 0xc1, 0xabc};
+  const Item chunk{Item::Kind::kChunk, {1'772'366'405'000, 12, 7}, 0xa1, 0xf, 300, true, 9, 0xb, 2, 0xd};
+  CHECK(path_of(timeline, chunk) ==
         "20260301T120000.250Z-00000000000000c1-0000000000000abc/"
         "00000000000000000012-7-20260301T120005.000Z-a1-f-300-9-b-2-d.wal.zst.age");
-  CHECK(parse_life(folder_of(life)) == life);
-  CHECK(parse_item(name_of(piece)) == piece);
-  const Item database{.end = piece.end, .bytes = 4128};
+  CHECK(parse_timeline(folder_of(timeline)) == timeline);
+  CHECK(parse_item(name_of(chunk)) == chunk);
+  const Item database{.end = chunk.end, .bytes = 4128};
   CHECK(parse_item(name_of(database)) == database);
-  for (const std::string& name : {name_of(piece) + ".copy", "0" + name_of(piece), std::string(), folder_of(life)})
+  for (const std::string& name : {name_of(chunk) + ".copy", "0" + name_of(chunk), std::string(), folder_of(timeline)})
     CHECK_FALSE(parse_item(name));
 }
 
@@ -60,17 +60,17 @@ TEST_CASE("archive outline: its stretches and gaps are what the objects reach an
     CAPTURE(seed);
     base::Random random(seed);
     const Catalog catalog = random_catalog(random);
-    const Outline outline = catalog.outline();
+    const Coverage coverage = catalog.coverage();
     std::set<std::uint64_t> told;
-    for (const auto& [first, last] : outline.stretches())
+    for (const auto& [first, last] : coverage.windows())
       for (std::uint64_t index = first.index; index <= last.index; ++index) told.insert(index);
     REQUIRE(told == reachable_in(catalog));
-    for (const Gap& gap : outline.gaps()) {
+    for (const Gap& gap : coverage.gaps()) {
       CHECK(gap.first_entry <= gap.last_entry);
-      CHECK_FALSE(catalog.piece_after(gap.first_entry - 1));
-      CHECK_FALSE(catalog.piece_after(gap.last_entry - 1));
+      CHECK_FALSE(catalog.chunk_after(gap.first_entry - 1));
+      CHECK_FALSE(catalog.chunk_after(gap.last_entry - 1));
     }
-    if (!told.contains(outline.newest()->index)) CHECK_FALSE(outline.gaps().empty());
+    if (!told.contains(coverage.newest()->index)) CHECK_FALSE(coverage.gaps().empty());
   }
 }
 
@@ -81,7 +81,7 @@ TEST_CASE("archive outline: the retention keeps every later moment, and the newe
     Catalog catalog = random_catalog(random);
     const std::set<std::uint64_t> before = reachable_in(catalog);
     const std::uint64_t oldest = random.below(60);
-    const std::uint64_t needed = catalog.outline().needed_from(moment_at(oldest).wall_milliseconds);
+    const std::uint64_t needed = catalog.coverage().needed_from(moment_at(oldest).wall_milliseconds);
     std::erase_if(catalog.items, [&](const Item& item) { return item.end.index < needed; });
     const std::set<std::uint64_t> after = reachable_in(catalog);
     for (const std::uint64_t index : before)

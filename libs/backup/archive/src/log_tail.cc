@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "piece.h"
+#include "chunk.h"
 
 namespace etcdpp::archive {
 namespace {

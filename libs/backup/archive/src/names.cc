@@ -50,23 +50,23 @@ class NameFields {
 
 }  // namespace
 
-std::string id_of(const Life& life) {
-  return fmt::format("{:016x}", life.id);
+std::string id_of(const Timeline& timeline) {
+  return fmt::format("{:016x}", timeline.id);
 }
 
-std::string folder_of(const Life& life) {
-  return fmt::format("{}-{:016x}-{}", compact_time(life.began_milliseconds), life.cluster_id, id_of(life));
+std::string folder_of(const Timeline& timeline) {
+  return fmt::format("{}-{:016x}-{}", compact_time(timeline.began_milliseconds), timeline.cluster_id, id_of(timeline));
 }
 
-std::optional<Life> parse_life(std::string_view folder) {
+std::optional<Timeline> parse_timeline(std::string_view folder) {
   NameFields fields(folder);
-  const Life life{fields.time(), fields.number(kHexadecimal), fields.number(kHexadecimal)};
-  return folder_of(life) == folder ? std::optional(life) : std::nullopt;
+  const Timeline timeline{fields.time(), fields.number(kHexadecimal), fields.number(kHexadecimal)};
+  return folder_of(timeline) == folder ? std::optional(timeline) : std::nullopt;
 }
 
 std::string name_of(const Item& item) {
   const std::string rest =
-      item.is_piece() ? fmt::format("-{}-{:x}-{}-{:x}.wal", item.after, item.request_before, item.term, item.request)
+      item.is_chunk() ? fmt::format("-{}-{:x}-{}-{:x}.wal", item.after, item.request_before, item.term, item.request)
                       : ".db";
   return fmt::format("{:020}-{}-{}-{:x}-{:x}-{}{}{}", item.end.index, item.end.revision,
                      compact_time(item.end.wall_milliseconds), item.member_id, item.writer, item.bytes, rest,
@@ -83,7 +83,7 @@ std::optional<Item> parse_item(std::string_view name) {
   item.writer = fields.number(kHexadecimal);
   item.bytes = fields.number();
   if (name.contains(".wal")) {
-    item.kind = Item::Kind::kPiece;
+    item.kind = Item::Kind::kChunk;
     item.after = fields.number();
     item.request_before = fields.number(kHexadecimal);
     item.term = fields.number();

@@ -10,7 +10,7 @@
 #include <support/fault_env.h>
 #include <support/recorded_sample.h>
 
-#include "piece.h"
+#include "chunk.h"
 
 namespace etcdpp::archive {
 namespace {
@@ -34,21 +34,24 @@ struct Archiving {
 
   void restart() {
     ++writer.id;
-    keeper.emplace(Keeper::Ports{
+    maintenance.emplace(Maintenance::Ports{
         .writer = writer,
         .store = *store,
         .export_database = [](std::uint64_t) { return base::errno_error(ENOENT, "a database"); },
         .pace = {},
-        .pieces_to_join = 4,
+        .chunks_to_join = 4,
     });
     shipper.emplace(Shipper::Ports{
         .writer = writer,
         .store = *store,
-        .keeper = *keeper,
-        .life = [this](const std::optional<Life>& ended) { return life = ended ? Life{.id = ended->id + 1} : life; },
+        .maintenance = *maintenance,
+        .timeline =
+            [this](const std::optional<Timeline>& ended) {
+              return timeline = ended ? Timeline{.id = ended->id + 1} : timeline;
+            },
         .applied = [this](std::uint64_t) { return applied; },
         .beginning = [] { return 0; },
-        .piece_bytes = 500,
+        .chunk_bytes = 500,
     });
     shipper->note(applied);
   }
@@ -87,11 +90,11 @@ struct Archiving {
     return opened;
   }
 
-  /// What a restore gets from the latest life.
+  /// What a restore gets from the latest timeline.
   Requests fetched() {
     Reader opened = reader();
     REQUIRE(disk.remove_tree("/scratch"));
-    const auto directories = opened.fetch(opened.lives().back(), {0, last}, "/scratch").value();
+    const auto directories = opened.fetch(opened.timelines().back(), {0, last}, "/scratch").value();
     CHECK(opened.faults().empty());
     Requests found;
     for (const std::string& directory : directories) {
@@ -114,9 +117,9 @@ struct Archiving {
   std::unique_ptr<objects::Store> store =
       objects::open_store(folder / "archive", {.cancelled = [this] { return away; }}).value();
   std::unique_ptr<wal::Wal> log;
-  std::optional<Keeper> keeper;
+  std::optional<Maintenance> maintenance;
   std::optional<Shipper> shipper;
-  Life life;
+  Timeline timeline;
   Applied applied;
   std::uint64_t last = 0, term = 1, requests = 0;
   Requests written, committed, terms;
@@ -155,7 +158,7 @@ TEST_CASE("shipper: only committed entries are archived, whatever was replaced i
     member.write(1);
     member.append(2);
     REQUIRE(member.shipper->step());
-    CHECK(member.life.id == 0);
+    CHECK(member.timeline.id == 0);
     const Requests fetched = member.fetched();
     CHECK(std::ranges::includes(member.committed, fetched));
     CHECK(fetched.contains(member.applied.index));
@@ -168,24 +171,24 @@ TEST_CASE("shipper: a log with other entries, or with fewer, begins another life
     Archiving member;
     member.write(10);
     REQUIRE(member.shipper->step());
-    const std::vector<Item> old = member.reader().lives().at(0).items;
+    const std::vector<Item> old = member.reader().timelines().at(0).items;
     member.begin_log();
     member.restart();
     member.write(entries);
     REQUIRE(member.shipper->step());
-    CHECK(member.reader().lives().size() == 2);
-    CHECK(member.reader().lives().at(0).items == old);
+    CHECK(member.reader().timelines().size() == 2);
+    CHECK(member.reader().timelines().at(0).items == old);
   }
 }
 
 TEST_CASE("shipper: the log waits for an archive that is away, up to a limit") {
   Archiving member;
   member.write(1);
-  REQUIRE((member.shipper->step() && member.keeper->step()));
+  REQUIRE((member.shipper->step() && member.maintenance->step()));
   member.away = true;
   CHECK_MESSAGE(member.shipper->step().value() == false, "an idle member sends nothing");
-  CHECK(member.keeper->step());
-  CHECK_FALSE(member.shipper->numbers().waiting_since);
+  CHECK(member.maintenance->step());
+  CHECK_FALSE(member.shipper->stats().waiting_since);
 
   member.write(30);
   const std::int64_t since = member.applied.wall_milliseconds;
@@ -200,23 +203,24 @@ TEST_CASE("shipper: the log waits for an archive that is away, up to a limit") {
   member.away = false;
   REQUIRE(member.shipper->step());
   CHECK(member.shipper->unarchived_segments() == 0);
-  CHECK(member.shipper->numbers().gaps == 1);
-  CHECK(member.keeper->step().error().context == "a database");
-  CHECK_MESSAGE(member.shipper->numbers().waiting_since == since, "the pieces after the gap are of no use yet");
+  CHECK(member.shipper->stats().gaps == 1);
+  CHECK(member.maintenance->step().error().context == "a database");
+  CHECK_MESSAGE(member.shipper->stats().waiting_since == since, "the pieces after the gap are of no use yet");
 }
 
 TEST_CASE("keeper: small pieces are joined, and keep their moments") {
   Archiving member;
   const std::int64_t began = member.clock.wall_milliseconds();
-  for (int piece = 0; piece < 21; ++piece) {
+  for (int chunk = 0; chunk < 21; ++chunk) {
     member.write(1);
-    REQUIRE((member.shipper->step() && member.keeper->step()));
+    REQUIRE((member.shipper->step() && member.maintenance->step()));
   }
   CHECK(member.fetched() == member.committed);
   Reader reader = member.reader();
-  CHECK(reader.lives().at(0).items.size() == 5 + 4 + 1);
+  CHECK(reader.timelines().at(0).items.size() == 5 + 4 + 1);
   for (std::int64_t second = 1; second <= 21; ++second)
-    CHECK(reader.around(reader.lives().at(0), began + 1000 * second + 500, "/scratch").value().before->index == second);
+    CHECK(reader.around(reader.timelines().at(0), began + 1000 * second + 500, "/scratch").value().before->index ==
+          second);
 }
 
 }  // namespace etcdpp::archive

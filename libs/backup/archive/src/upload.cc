@@ -2,7 +2,7 @@
 
 #include <etcdpp/packing/packing.h>
 
-#include "piece.h"
+#include "chunk.h"
 
 namespace etcdpp::archive {
 namespace {
@@ -13,7 +13,7 @@ base::Result<Item> put_item(const Folder& folder, Item item,
   item.member_id = folder.writer.member_id;
   item.writer = folder.writer.id;
   item.encrypted = !folder.writer.recipients.empty();
-  ETCDPP_ASSIGN(const auto object, folder.store.put(path_of(folder.life, item)));
+  ETCDPP_ASSIGN(const auto object, folder.store.put(path_of(folder.timeline, item)));
   ETCDPP_ASSIGN(const auto packed, packing::pack(folder.writer.recipients, *object));
   ETCDPP_TRY(fill(*packed));
   return item;
@@ -22,15 +22,15 @@ base::Result<Item> put_item(const Folder& folder, Item item,
 }  // namespace
 
 base::Result<> Folder::list(const std::function<base::Result<>(const Item&)>& visit) const {
-  const std::string prefix = folder_of(life) + "/";
+  const std::string prefix = folder_of(timeline) + "/";
   return store.list(prefix, [&](const objects::Object& object) {
     const auto item = parse_item(std::string_view(object.name).substr(prefix.size()));
     return item ? visit(*item) : base::Result<>();
   });
 }
 
-base::Result<Outline> Folder::outline() const {
-  Outline all(life);
+base::Result<Coverage> Folder::coverage() const {
+  Coverage all(timeline);
   ETCDPP_TRY(list([&all](const Item& item) -> base::Result<> {
     all.add(item);
     return {};
@@ -38,12 +38,12 @@ base::Result<Outline> Folder::outline() const {
   return all;
 }
 
-base::Result<Item> Folder::put_piece(LogTail& tail, const LogTail::Entries& entries, std::uint64_t request_before,
+base::Result<Item> Folder::put_chunk(LogTail& tail, const LogTail::Entries& entries, std::uint64_t request_before,
                                      std::span<const Applied> moments) const {
   std::vector<wal::Moment> within;
   for (const wal::Moment& moment : moments)
     if (moment.index > entries.after && moment.index <= entries.last.index) within.push_back(moment);
-  const Item item{.kind = Item::Kind::kPiece,
+  const Item item{.kind = Item::Kind::kChunk,
                   .end = entries.last,
                   .bytes = entries.bytes,
                   .after = entries.after,
@@ -51,13 +51,13 @@ base::Result<Item> Folder::put_piece(LogTail& tail, const LogTail::Entries& entr
                   .term = entries.last.term,
                   .request = entries.request};
   return put_item(*this, item, [&](packing::Sink& sink) -> base::Result<> {
-    PieceWriter piece(sink, {writer.member_id, life.cluster_id}, within);
-    ETCDPP_TRY(tail.read(entries, [&piece](base::BytesView entry) { return piece.add(entry); }));
-    return piece.finish();
+    ChunkWriter chunk(sink, {writer.member_id, timeline.cluster_id}, within);
+    ETCDPP_TRY(tail.read(entries, [&chunk](base::BytesView entry) { return chunk.add(entry); }));
+    return chunk.finish();
   });
 }
 
-base::Result<Item> Folder::put_database(exchange::Export& source, std::int64_t time,
+base::Result<Item> Folder::put_snapshot(exchange::Export& source, std::int64_t time,
                                         const exchange::Export::Pace& pace) const {
   ETCDPP_ASSIGN(const std::uint64_t size, source.measure(pace));
   const Item item{.end = {time, source.consistent_index(), source.revision()}, .bytes = size + bolt::Sha256::kSize};

@@ -47,7 +47,7 @@ base::Result<Archiver::Target> Archiver::Target::open(const config::Config& conf
   Target target{.recipients = *std::move(recipients),
                 .deadline = std::make_shared<std::atomic<base::Instant>>(base::Instant::max())};
   const auto is_over = [&clock, deadline = target.deadline] { return clock.now() >= deadline->load(); };
-  for (auto* const store : {&target.for_shipper, &target.for_keeper}) {
+  for (auto* const store : {&target.for_shipper, &target.for_maintenance}) {
     // Both stores have the same settings, so one of them is enough to warn about these.
     base::Logger& log = store == &target.for_shipper ? logger : base::null_logger();
     const auto warn = [&log](const std::string& text) { log.warn("--wal-archive: " + text); };
@@ -58,9 +58,9 @@ base::Result<Archiver::Target> Archiver::Target::open(const config::Config& conf
   return target;
 }
 
-Archiver::Archiver(Member& member, Lives& lives, base::Env& env, Target target)
+Archiver::Archiver(Member& member, Timelines& timelines, base::Env& env, Target target)
     : member_(member),
-      lives_(lives),
+      timelines_(timelines),
       target_(std::move(target)),
       writer_{.env = env,
               .clock = member.clock(),
@@ -71,9 +71,9 @@ Archiver::Archiver(Member& member, Lives& lives, base::Env& env, Target target)
               .recipients = target_.recipients},
       interval_(archive_interval(member.config())),
       exports_(member.storage(), member.clock()),
-      keeper_({
+      maintenance_({
           .writer = writer_,
-          .store = *target_.for_keeper,
+          .store = *target_.for_maintenance,
           .export_database =
               [this](std::uint64_t least) { return exports_.take(least, [this] { return rest(kArchiveGlance); }); },
           .pace = [this](std::size_t) { return pace(); },
@@ -82,12 +82,12 @@ Archiver::Archiver(Member& member, Lives& lives, base::Env& env, Target target)
       shipper_({
           .writer = writer_,
           .store = *target_.for_shipper,
-          .keeper = keeper_,
-          .life =
-              [this](const std::optional<archive::Life>& ended) {
-                const archive::Life life = lives_.agree(ended);
-                remove_unfinished_objects(writer_, member_.config().wal_archive, life);
-                return life;
+          .maintenance = maintenance_,
+          .timeline =
+              [this](const std::optional<archive::Timeline>& ended) {
+                const archive::Timeline timeline = timelines_.agree(ended);
+                remove_unfinished_objects(writer_, member_.config().wal_archive, timeline);
+                return timeline;
               },
           .applied = [this](std::uint64_t wanted) { return caught_up(wanted); },
           .beginning =
@@ -99,7 +99,7 @@ Archiver::Archiver(Member& member, Lives& lives, base::Env& env, Target target)
       store_began_at_(member.storage().views().applied_index()) {}
 
 void Archiver::start() {
-  for (const auto run : {&Archiver::run_shipper, &Archiver::run_keeper}) {
+  for (const auto run : {&Archiver::run_shipper, &Archiver::run_maintenance}) {
     if (const auto started = threads_.start([this, run] { (this->*run)(); }); !started)
       writer_.logger.error(
           "the log is not archived, since a thread could not be started; look at the limits of threads and memory of "
@@ -152,19 +152,20 @@ void Archiver::run_shipper() {
     writer_.logger.warn("the last writes may not be in the archive; the next start sends them");
 }
 
-void Archiver::run_keeper() {
+void Archiver::run_maintenance() {
   const auto step = [this]() -> base::Result<base::Duration> {
     // The log of a member that has diverged is good, but its database and its revisions are not.
-    if (!member_.state().diverged) ETCDPP_TRY(keeper_.step());
-    return keeper_.has_beginning() ? kLookForWork : kLookForWork / 10;
+    if (!member_.state().diverged) ETCDPP_TRY(maintenance_.step());
+    return maintenance_.has_base_snapshot() ? kLookForWork : kLookForWork / 10;
   };
   if (repeat(step)) static_cast<void>(step());
 }
 
 base::Result<base::Duration> Archiver::ship() {
   const MemberState& state = member_.state();
-  // Only a member that has reached its cluster can learn its life.
-  if (state.diverged || state.refilling || !(state.published || lives_.known()) || !present()) return kLookForWork / 10;
+  // Only a member that has reached its cluster can learn its timeline.
+  if (state.diverged || state.refilling || !(state.published || timelines_.known()) || !present())
+    return kLookForWork / 10;
   note_moment();
   ETCDPP_ASSIGN(const bool sent, shipper_.step());
   if (waiting_segments_ != 0) unarchived_segments();
@@ -183,7 +184,7 @@ void Archiver::note_moment() {
     store_began_at_ = view->applied_index;
     exports_.begin_early();
   }
-  exports_.drop_early(shipper_.numbers().newest.value_or(wal::Moment{}).index);
+  exports_.drop_early(shipper_.stats().newest.value_or(wal::Moment{}).index);
   if (const auto now = present()) shipper_.note(*now);
 }
 
@@ -208,13 +209,13 @@ base::Result<> Archiver::pace() {
 }
 
 void Archiver::collect(Families& families) const {
-  const archive::Shipper::Numbers numbers = shipper_.numbers();
-  const wal::Moment newest = numbers.newest.value_or(wal::Moment{});
+  const archive::Shipper::Stats stats = shipper_.stats();
+  const wal::Moment newest = stats.newest.value_or(wal::Moment{});
   const std::int64_t now = writer_.clock.wall_milliseconds();
   const auto seconds = [](std::int64_t milliseconds) { return static_cast<double>(milliseconds) / 1000; };
   families.gauge("etcdpp_archive_lag_seconds",
                  "Age of the oldest write that cannot be restored from --wal-archive yet.",
-                 seconds(now - std::min(now, numbers.waiting_since.value_or(now))));
+                 seconds(now - std::min(now, stats.waiting_since.value_or(now))));
   families.gauge("etcdpp_archive_newest_write_timestamp_seconds", "Time of the newest archived write, or 0.",
                  seconds(newest.wall_milliseconds));
   families.gauge("etcdpp_archive_index", "The newest entry that can be restored from --wal-archive, or 0.",
@@ -222,11 +223,11 @@ void Archiver::collect(Families& families) const {
   families.gauge("etcdpp_archive_interval_seconds", "The effective value of --wal-archive-interval.",
                  std::chrono::duration<double>(interval_).count());
   families.counter("etcdpp_archive_segments_total", "Segments of the log copied into --wal-archive.",
-                   static_cast<double>(numbers.segments));
+                   static_cast<double>(stats.segments));
   families.counter("etcdpp_archive_failures_total", "Attempts to write to --wal-archive that failed.",
                    static_cast<double>(failures_));
   families.counter("etcdpp_archive_gaps_total", "Times that the log was deleted before it could be archived.",
-                   static_cast<double>(numbers.gaps));
+                   static_cast<double>(stats.gaps));
   families.gauge("etcdpp_archive_waiting_segments", "Complete segments that are not archived yet.",
                  static_cast<double>(waiting_segments_));
 }

@@ -10,21 +10,21 @@
 #include <optional>
 #include <vector>
 
-#include <etcdpp/archive/keeper.h>
+#include <etcdpp/archive/maintenance.h>
 #include <etcdpp/archive/shipper.h>
 #include <etcdpp/base/guarded.h>
 #include <etcdpp/member/loops/log_pace.h>
 #include <etcdpp/member/member.h>
 #include <etcdpp/member/ports/low_priority_threads.h>
 #include <etcdpp/metrics/families.h>
-#include <etcdpp/peering/lives.h>
+#include <etcdpp/peering/timelines.h>
 
 #include "exports.h"
 
 namespace etcdpp::server {
 
-/// Runs the archive::Shipper and the archive::Keeper of a member, each in a thread of its own with a low priority. An
-/// error is logged and counted, and the work is tried again after a pause.
+/// Runs the archive::Shipper and the archive::Maintenance of a member, each in a thread of its own with a low priority.
+/// An error is logged and counted, and the work is tried again after a pause.
 ///
 /// Threads: construct it before the member's threads run. start() and stop() by the owner, everything else in any.
 class Archiver {
@@ -36,12 +36,12 @@ class Archiver {
 
     std::vector<packing::Recipient> recipients{};
     std::unique_ptr<objects::Store> for_shipper{};
-    std::unique_ptr<objects::Store> for_keeper{};
+    std::unique_ptr<objects::Store> for_maintenance{};
     /// From then on, the stores cancel their work.
     std::shared_ptr<std::atomic<base::Instant>> deadline{};
   };
 
-  Archiver(Member& member, Lives& lives, base::Env& env, Target target);
+  Archiver(Member& member, Timelines& timelines, base::Env& env, Target target);
   ~Archiver() { stop(); }
   Archiver(const Archiver&) = delete;
   Archiver& operator=(const Archiver&) = delete;
@@ -61,7 +61,7 @@ class Archiver {
   /// Calls `step`, which returns the time until its next call, until stop(). Returns whether the last call succeeded.
   bool repeat(const std::function<base::Result<base::Duration>()>& step);
   void run_shipper();
-  void run_keeper();
+  void run_maintenance();
   base::Result<base::Duration> ship();
   /// Returns false after stop().
   bool rest(base::Duration time);
@@ -72,12 +72,12 @@ class Archiver {
   base::Result<> pace();
 
   Member& member_;
-  Lives& lives_;
+  Timelines& timelines_;
   const Target target_;
   const archive::Writer writer_;
   const base::Duration interval_;
   ArchiveExports exports_;
-  archive::Keeper keeper_;
+  archive::Maintenance maintenance_;
   archive::Shipper shipper_;
   LogPace log_;
   std::atomic<std::uint64_t> failures_{0};

@@ -8,7 +8,7 @@
 namespace etcdpp::server {
 namespace {
 
-constexpr base::Duration kEarlyExportLife = std::chrono::minutes(1);
+constexpr base::Duration kMaxEarlyExportAge = std::chrono::minutes(1);
 /// An export may leave this much of the file unused, or as much as is in use.
 constexpr std::uint64_t kGrowthForExport = 1U << 30;
 
@@ -20,10 +20,10 @@ std::uint64_t unused_bytes(const backend::Sizes& sizes) {
 
 void ArchiveExports::Pending::begin(const base::Result<std::shared_ptr<const backend::Database>>& database,
                                     const base::Clock& clock) {
-  auto begun = [&]() -> base::Result<archive::Keeper::Exported> {
+  auto begun = [&]() -> base::Result<archive::Maintenance::Exported> {
     if (!database) return database.error();
     ETCDPP_ASSIGN(auto source, exchange::Export::begin(*database));
-    return archive::Keeper::Exported{std::move(source), clock.wall_milliseconds()};
+    return archive::Maintenance::Exported{std::move(source), clock.wall_milliseconds()};
   }();
   const std::lock_guard lock(mutex);
   result = std::move(begun);
@@ -58,10 +58,11 @@ void ArchiveExports::drop_early(std::uint64_t archived_index) {
   const std::lock_guard lock(mutex_);
   if (!early_) return;
   const auto index = early_->index();
-  if ((index && *index <= archived_index) || clock_.now() > early_->asked_at + kEarlyExportLife) early_.reset();
+  if ((index && *index <= archived_index) || clock_.now() > early_->asked_at + kMaxEarlyExportAge) early_.reset();
 }
 
-base::Result<archive::Keeper::Exported> ArchiveExports::take(std::uint64_t least, const std::function<bool()>& rest) {
+base::Result<archive::Maintenance::Exported> ArchiveExports::take(std::uint64_t least,
+                                                                  const std::function<bool()>& rest) {
   const backend::Sizes sizes = storage_.sizes();
   most_unused_bytes_ = unused_bytes(sizes) + std::max(kGrowthForExport, sizes.live);
   std::shared_ptr<Pending> pending;

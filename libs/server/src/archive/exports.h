@@ -7,7 +7,7 @@
 #include <mutex>
 #include <optional>
 
-#include <etcdpp/archive/keeper.h>
+#include <etcdpp/archive/maintenance.h>
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/guarded.h>
 #include <etcdpp/member/ports/storage.h>
@@ -29,7 +29,7 @@ class ArchiveExports {
   /// Gives up the early export if the archive has reached it, or has hung for too long.
   void drop_early(std::uint64_t archived_index);
   /// An export that has applied at least `least`. While it waits, it calls `rest`, which returns false to give up.
-  base::Result<archive::Keeper::Exported> take(std::uint64_t least, const std::function<bool()>& rest);
+  base::Result<archive::Maintenance::Exported> take(std::uint64_t least, const std::function<bool()>& rest);
   /// Fails if the export from take() must end, because the pages that it holds have made the file too large.
   base::Result<> check_growth() const;
 
@@ -38,7 +38,7 @@ class ArchiveExports {
   struct Pending {
     base::Instant asked_at{};
     std::mutex mutex;
-    std::optional<base::Result<archive::Keeper::Exported>> result ETCDPP_GUARDED_BY(mutex);
+    std::optional<base::Result<archive::Maintenance::Exported>> result ETCDPP_GUARDED_BY(mutex);
 
     void begin(const base::Result<std::shared_ptr<const backend::Database>>& database, const base::Clock& clock);
     /// Empty until the export has begun.

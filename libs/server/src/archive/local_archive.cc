@@ -5,9 +5,10 @@
 
 namespace etcdpp::server {
 
-void remove_unfinished_objects(const archive::Writer& writer, const std::string& place, const archive::Life& life) {
+void remove_unfinished_objects(const archive::Writer& writer, const std::string& place,
+                               const archive::Timeline& timeline) {
   if (objects::is_in_bucket(place)) return;
-  const std::string folder = place + "/" + archive::folder_of(life) + "/";
+  const std::string folder = place + "/" + archive::folder_of(timeline) + "/";
   for (const std::string& name : writer.env.list(folder).value_or(std::vector<std::string>())) {
     const auto item = name.ends_with(".part") ? archive::parse_item(name.substr(0, name.rfind('.'))) : std::nullopt;
     if (item && item->member_id == writer.member_id && item->writer != writer.id)

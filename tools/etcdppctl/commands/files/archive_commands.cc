@@ -23,37 +23,37 @@ std::uint64_t stored_bytes_of(const archive::Catalog& catalog) {
   return bytes;
 }
 
-nlohmann::ordered_json life_json(const archive::Catalog& catalog) {
-  const archive::Outline outline = catalog.outline();
+nlohmann::ordered_json timeline_json(const archive::Catalog& catalog) {
+  const archive::Coverage coverage = catalog.coverage();
   auto reachable = nlohmann::ordered_json::array(), gaps = reachable;
-  for (const auto& [first, last] : outline.stretches())
+  for (const auto& [first, last] : coverage.windows())
     reachable.push_back({{"first", first.revision},
                          {"last", last.revision},
                          {"firstTime", base::rfc3339(first.wall_milliseconds)},
                          {"lastTime", base::rfc3339(last.wall_milliseconds)},
                          {"firstIndex", first.index},
                          {"lastIndex", last.index}});
-  for (const archive::Gap& gap : outline.gaps())
+  for (const archive::Gap& gap : coverage.gaps())
     gaps.push_back({{"firstIndex", gap.first_entry}, {"lastIndex", gap.last_entry}});
-  return {{"life", archive::id_of(catalog.life)},
-          {"cluster", base::hex(catalog.life.cluster_id)},
-          {"began", base::rfc3339(catalog.life.began_milliseconds)},
+  return {{"life", archive::id_of(catalog.timeline)},
+          {"cluster", base::hex(catalog.timeline.cluster_id)},
+          {"began", base::rfc3339(catalog.timeline.began_milliseconds)},
           {"objects", catalog.items.size()},
           {"bytes", stored_bytes_of(catalog)},
           {"reachable", reachable},
           {"gaps", gaps}};
 }
 
-std::string life_text(const archive::Catalog& catalog) {
+std::string timeline_text(const archive::Catalog& catalog) {
   std::string text =
-      fmt::format("Life {} of cluster {:x} began at {}, and has {} of {}.\n", archive::id_of(catalog.life),
-                  catalog.life.cluster_id, base::rfc3339(catalog.life.began_milliseconds),
+      fmt::format("Life {} of cluster {:x} began at {}, and has {} of {}.\n", archive::id_of(catalog.timeline),
+                  catalog.timeline.cluster_id, base::rfc3339(catalog.timeline.began_milliseconds),
                   counted(catalog.items.size(), "object"), base::human_bytes(stored_bytes_of(catalog)));
-  const archive::Outline outline = catalog.outline();
-  const std::vector<archive::Stretch> stretches = outline.stretches();
-  const std::vector<archive::Gap> gaps = outline.gaps();
-  for (std::size_t i = 0; i < std::max(stretches.size(), gaps.size()); ++i) {
-    if (i < stretches.size()) text += "  reachable: " + archive::describe(stretches[i]) + "\n";
+  const archive::Coverage coverage = catalog.coverage();
+  const std::vector<archive::RecoveryWindow> windows = coverage.windows();
+  const std::vector<archive::Gap> gaps = coverage.gaps();
+  for (std::size_t i = 0; i < std::max(windows.size(), gaps.size()); ++i) {
+    if (i < windows.size()) text += "  reachable: " + archive::describe(windows[i]) + "\n";
     if (i < gaps.size()) text += "  gap: " + archive::describe(gaps[i]) + "\n";
   }
   return text;
@@ -65,25 +65,25 @@ Outcome<> run_archive_list(Session& session) {
   auto sources = open_named_archives(session, false, progress);
   if (!sources) return std::unexpected(sources.error());
   const std::string& wanted = session.flags.text("life");
-  if (auto chosen = wanted.empty() ? Outcome<>() : sources->choose_life(wanted); !chosen) return chosen;
-  auto lives = nlohmann::ordered_json::array();
+  if (auto chosen = wanted.empty() ? Outcome<>() : sources->choose_timeline(wanted); !chosen) return chosen;
+  auto timelines = nlohmann::ordered_json::array();
   std::string text;
   for (const std::string& place : sources->older)
     text += "Earlier releases have archived here too. This shows what can be reached with their files:\n  " +
             base::ShellCommand(session.program)
                 .word("restore")
                 .path(place)
-                .flag("--life", kLifeOfFormat1)
+                .flag("--life", kTimelineOfFormat1)
                 .word("--dry-run")
                 .text() +
             "\n";
-  for (const archive::Catalog& catalog : sources->reader.lives()) {
-    if (!wanted.empty() && &catalog != sources->life) continue;
-    lives.push_back(life_json(catalog));
-    text += life_text(catalog);
+  for (const archive::Catalog& catalog : sources->reader.timelines()) {
+    if (!wanted.empty() && &catalog != sources->timeline) continue;
+    timelines.push_back(timeline_json(catalog));
+    text += timeline_text(catalog);
   }
   if (std::string_view(session.printer->name()) == "json")
-    text = nlohmann::ordered_json{{"lives", lives}, {"hasFormat1", !sources->older.empty()}}.dump() + "\n";
+    text = nlohmann::ordered_json{{"lives", timelines}, {"hasFormat1", !sources->older.empty()}}.dump() + "\n";
   session.io.out << text;
   return {};
 }
@@ -117,7 +117,7 @@ Command archive_commands() {
                             "only the names of the objects, and needs neither a key nor a cluster.",
                         .examples = "$ etcdppctl archive list s3://backups/etcd\n"
                                     "$ etcdppctl archive list /var/backups/etcd-archive -w json",
-                        .flags = {kIdentityFlag, kLifeFlag},
+                        .flags = {kIdentityFlag, kTimelineFlag},
                         .run = run_archive_list,
                         .children = {},
                         .group_flags = {},

@@ -52,23 +52,23 @@ Outcome<std::optional<LiveState>> live_state(Session& session) {
                           "). A large database needs a longer --command-timeout, and --offline needs no cluster");
 }
 
-/// Why the archives do not have the state of the cluster, if they do not. Its life is the latest one with its id.
+/// Why the archives do not have the state of the cluster, if they do not. Its timeline is the latest one with its id.
 std::optional<std::string> lack_of_state(PastSources& sources, const LiveState& live) {
   const std::uint64_t cluster = live.hash.header().cluster_id();
-  if (sources.life == nullptr)
-    for (archive::Catalog& catalog : sources.reader.lives())
-      if (catalog.life.cluster_id == cluster) sources.life = &catalog;
-  if (sources.life == nullptr)
+  if (sources.timeline == nullptr)
+    for (archive::Catalog& catalog : sources.reader.timelines())
+      if (catalog.timeline.cluster_id == cluster) sources.timeline = &catalog;
+  if (sources.timeline == nullptr)
     return fmt::format("the archive has no life of cluster {:x}; check --endpoints, and --wal-archive of the members",
                        cluster);
-  const archive::Outline outline = sources.life->outline();
-  const wal::Moment newest = *outline.newest();
+  const archive::Coverage coverage = sources.timeline->coverage();
+  const wal::Moment newest = *coverage.newest();
   if (newest.index < live.index)
     return fmt::format(
         "the archive is behind: it ends with entry {} (revision {}), and the cluster had entry {} "
         "(revision {}) before --wait began. The log of its member says why",
         newest.index, newest.revision, live.index, live.hash.header().revision());
-  if (outline.stretches().empty())
+  if (coverage.windows().empty())
     return "the archive has no database. The log of its member says whether one is on its way";
   return std::nullopt;
 }
@@ -76,11 +76,11 @@ std::optional<std::string> lack_of_state(PastSources& sources, const LiveState& 
 /// Lists the archives until they have the state of the cluster.
 Outcome<PastSources> archives_with(const Session& session, const std::optional<LiveState>& live,
                                    const base::Clock& clock, base::ProgressBar& progress) {
-  const std::string& life = session.flags.text("life");
+  const std::string& timeline = session.flags.text("life");
   for (const base::Instant deadline = clock.now() + session.flags.duration("wait");;) {
     auto sources = open_named_archives(session, live.has_value(), progress);
     if (!sources) return sources;
-    if (auto chosen = live && life.empty() ? Outcome<>() : sources->choose_life(life); !chosen)
+    if (auto chosen = live && timeline.empty() ? Outcome<>() : sources->choose_timeline(timeline); !chosen)
       return std::unexpected(chosen.error());
     if (!live) return sources;
     sources->older.clear();
@@ -118,26 +118,27 @@ base::Result<mvcc::KeyValueHash> hash_of_restored(PastSources& sources, const st
 
 Outcome<> tell_verdict(Session& session, const PastSources& sources, const mvcc::KeyValueHash& restored,
                        const std::optional<LiveState>& live) {
-  const std::string life = sources.life != nullptr ? archive::id_of(sources.life->life) : kLifeOfFormat1;
+  const std::string timeline =
+      sources.timeline != nullptr ? archive::id_of(sources.timeline->timeline) : kTimelineOfFormat1;
   std::vector<std::string> problems, notes;
   if (live && (live->hash.hash() != restored.hash || live->hash.compact_revision() != restored.compact_revision))
     problems.push_back(
         fmt::format("The cluster has the hash {} at this revision, so this is no backup of it.", live->hash.hash()));
   for (const std::string& fault : sources.reader.faults()) problems.push_back(readable_message(fault));
   // An old gap cannot be mended, so it does not fail every later check.
-  if (sources.life != nullptr)
-    for (const archive::Gap& gap : sources.life->outline().gaps())
+  if (sources.timeline != nullptr)
+    for (const archive::Gap& gap : sources.timeline->coverage().gaps())
       (session.flags.boolean("all") ? problems : notes).push_back("There is a gap: " + archive::describe(gap) + ".");
 
   if (std::string_view(session.printer->name()) == "json") {
-    session.io.out << nlohmann::ordered_json{{"life", life},          {"revision", restored.revision},
+    session.io.out << nlohmann::ordered_json{{"life", timeline},      {"revision", restored.revision},
                                              {"hash", restored.hash}, {"compared", live.has_value()},
                                              {"problems", problems},  {"notes", notes}}
                           .dump()
                    << '\n';
   } else {
     session.io.out << fmt::format("Restored revision {} of life {} on trial. Its hash is {}.\n", restored.revision,
-                                  life, restored.hash);
+                                  timeline, restored.hash);
     for (const auto* lines : {&notes, &problems})
       for (const std::string& line : *lines) session.io.out << line << '\n';
     if (problems.empty())
@@ -168,8 +169,8 @@ Outcome<> run_archive_verify(Session& session) {
                                               : restored.error().code == mvcc::Errc::kCompacted);
     if (compacted && round < kMaxVerifications) continue;
     if (!restored) return failed_offline(restored.error());
-    if (session.flags.boolean("all") && sources->life != nullptr)
-      if (const auto read = sources->reader.check_all(*sources->life, (*scratch)->path()); !read)
+    if (session.flags.boolean("all") && sources->timeline != nullptr)
+      if (const auto read = sources->reader.check_all(*sources->timeline, (*scratch)->path()); !read)
         return failed_offline(read.error());
     progress.clear();
     return tell_verdict(session, *sources, *restored, *live);
@@ -194,7 +195,7 @@ Command archive_verify_command() {
           "$ etcdppctl archive verify s3://backups/etcd --identity backup.key\n"
           "$ etcdppctl archive verify /var/backups/etcd-archive --offline --all",
       .flags = {kIdentityFlag,
-                kLifeFlag,
+                kTimelineFlag,
                 {"all", 0, kBool, "false", "also read the objects that this state does not need, and fail for any gap"},
                 {"offline", 0, kBool, "false", "restore the newest state, and ask no cluster"},
                 {"wait", 0, kDuration, "30s", "how long the archive may need to reach the state of the cluster"}},

@@ -99,7 +99,7 @@ base::Result<PastReport> restore_past(const Session& session, PastSources& sourc
     report.directory = restored.data_dir;
     // Entries that change no key may follow on a revision, and the archives may learn of later times.
     base::ShellCommand same_state = restore_from(session);
-    if (!report.life.empty() || !sources.older.empty()) same_state.flag("--life", report.life.empty() ? kLifeOfFormat1 : report.life);
+    if (!report.timeline.empty() || !sources.older.empty()) same_state.flag("--life", report.timeline.empty() ? kTimelineOfFormat1 : report.timeline);
     same_state.flag("--to-revision", std::to_string(report.point->revision));
     if (report.point->index != 0) same_state.flag("--to-index", std::to_string(report.point->index));
     report.commands = commands_after_restore(options, restored, same_state);
@@ -125,7 +125,7 @@ Outcome<> run_past_restore(Session& session) {
   base::ProgressBar progress(clock, base::ProgressBar::standard_error());
   auto sources = PastSources::open(session.arguments(), session.flags.list("identity"), progress);
   if (!sources) return failed_offline(sources.error());
-  if (auto chosen = sources->choose_life(session.flags.text("life")); !chosen) return chosen;
+  if (auto chosen = sources->choose_timeline(session.flags.text("life")); !chosen) return chosen;
   // A dry run that only asks what is possible stays out of a directory that is in use.
   const auto scratch = ScratchDirectory::create({.result = options->data_dir + (usable ? "" : ".dry-run"), .name = kScratchName, .inputs = session.arguments(), .dry_run = wish->dry_run});
   if (!scratch) return failed_offline(scratch.error());
@@ -147,7 +147,7 @@ Command restore_command() {
                              {"to-index", 0, kInt, "0", "restore the state after this entry of the log, which must have --to-revision if that is given too"},
                              {"latest", 0, kBool, "false", "restore the newest state; unless --bump-revision is given, the revision rises by a billion"},
                              kIdentityFlag,
-                             kLifeFlag,
+                             kTimelineFlag,
                              {"dry-run", 0, kBool, "false", "show what would be used and what can be reached, and leave nothing behind"}});
   return {.name = "restore",
           .group = "Cluster maintenance commands",

@@ -103,7 +103,7 @@ Outcome<Plan> plan_from_files(const Flags& flags, PlanSearch& search, const base
                                  " (" + scratch.error().code.message() + "); name another directory in TMPDIR"));
   auto places = PastSources::open(flags.list("from"), flags.list("identity"), progress);
   if (!places) return failed_offline(places.error());
-  if (auto chosen = places->choose_life(flags.text("life")); !chosen) return std::unexpected(chosen.error());
+  if (auto chosen = places->choose_timeline(flags.text("life")); !chosen) return std::unexpected(chosen.error());
   const auto tried = [&]() -> base::Result<> {
     ETCDPP_TRY(places->unpack_snapshots(flags.list("identity"), (*scratch)->path(), progress));
     for (const Round& round : rounds_for(*places, search.wish)) {
@@ -189,7 +189,7 @@ Command undelete_command() {
                 {"storage-prefix", 0, kText, "/registry", "--etcd-prefix of the API server of Kubernetes"},
                 {"from", 0, kList, "", "read these snapshots, archives, data directories or databases"},
                 kIdentityFlag,
-                kLifeFlag,
+                kTimelineFlag,
                 {"rev", 0, kInt, "0", "bring back the keys that existed at this revision, as they were then"},
                 {"all", 0, kBool, "false", "bring back the keys of earlier deletions too"},
                 {"overwrite", 0, kBool, "false", "also replace living keys, and objects that are being deleted"},

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include <etcdpp/archive/outline.h>
+#include <etcdpp/archive/coverage.h>
 
 namespace etcdpp::archive {
 
@@ -15,27 +15,27 @@ struct Span {
   std::uint64_t to = 0;
 };
 
-/// All objects of one life, and which of them a restore needs. It is pure.
+/// All objects of one timeline, and which of them a restore needs. It is pure.
 struct Catalog {
-  Life life;
+  Timeline timeline;
   /// In the order of their names.
   std::vector<Item> items{};
 
-  Outline outline() const;
+  Coverage coverage() const;
 
   /// The span that has the entry which made this revision. If the archive cannot reach it, the span has what is
   /// around it, because other files may have the rest.
   Span span_of(std::int64_t revision) const;
   /// The newest database whose index is at most `index`.
-  std::optional<Item> database_for(std::uint64_t index) const;
-  /// The piece that has the entry after `index` and reaches furthest.
-  std::optional<Item> piece_after(std::uint64_t index) const;
-  /// The lowest index above `index` after which a piece begins.
+  std::optional<Item> snapshot_for(std::uint64_t index) const;
+  /// The chunk that has the entry after `index` and reaches furthest.
+  std::optional<Item> chunk_after(std::uint64_t index) const;
+  /// The lowest index above `index` after which a chunk begins.
   std::optional<std::uint64_t> next_log_after(std::uint64_t index) const;
 };
 
 /// "the revisions 5 to 9 (2026-… to 2026-…)".
-std::string describe(const Stretch& stretch);
+std::string describe(const RecoveryWindow& window);
 /// "the entries 12 to 30 are missing, after revision 9 (2026-…)".
 std::string describe(const Gap& gap);
 

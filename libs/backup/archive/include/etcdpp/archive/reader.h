@@ -26,11 +26,11 @@ class Reader {
   Reader(base::Env& env, std::vector<packing::Identity> identities, base::ProgressBar& progress)
       : env_(env), identities_(std::move(identities)), progress_(progress) {}
 
-  /// Lists a store, or only the folder of one life in it. Returns false if it has no object of an archive.
-  base::Result<bool> add(std::unique_ptr<objects::Store> store, const std::optional<Life>& only = {});
-  /// The oldest comes first. A life may have objects in several stores.
-  std::vector<Catalog>& lives() { return lives_; }
-  /// What users call the folder of a life.
+  /// Lists a store, or only the folder of one timeline in it. Returns false if it has no object of an archive.
+  base::Result<bool> add(std::unique_ptr<objects::Store> store, const std::optional<Timeline>& only = {});
+  /// The oldest comes first. A timeline may have objects in several stores.
+  std::vector<Catalog>& timelines() { return timelines_; }
+  /// What users call the folder of a timeline.
   std::string address(const Catalog& catalog) const;
   /// One whole sentence for each object that could not be used.
   const std::vector<std::string>& faults() const { return faults_; }
@@ -60,22 +60,22 @@ class Reader {
     std::optional<std::uint64_t> request{};
   };
 
-  base::Result<> download(const Life& life, const Item& item, const std::string& path);
-  base::Result<> get_database(const Life& life, const Item& item, const std::string& path);
-  /// Verifies the piece, and that it has the history of `end`. It adds its moments to `moments`.
-  base::Result<> get_piece(const Life& life, const Item& item, const End& end, const std::string& path,
+  base::Result<> download(const Timeline& timeline, const Item& item, const std::string& path);
+  base::Result<> get_snapshot(const Timeline& timeline, const Item& item, const std::string& path);
+  /// Verifies the chunk, and that it has the history of `end`. It adds its moments to `moments`.
+  base::Result<> get_chunk(const Timeline& timeline, const Item& item, const End& end, const std::string& path,
                            std::vector<wal::Moment>& moments);
   /// Returns whether the item was read. If the fault is its own, it is given up.
   base::Result<bool> accept(Catalog& catalog, const Item& item, const base::Result<>& read);
   /// These return the last entry that they have reached.
-  base::Result<std::uint64_t> fetch_database(Catalog& catalog, std::uint64_t from, const std::string& directory);
+  base::Result<std::uint64_t> fetch_snapshot(Catalog& catalog, std::uint64_t from, const std::string& directory);
   base::Result<std::uint64_t> fetch_log(Catalog& catalog, Span span, const std::string& directory);
 
   base::Env& env_;
   const std::vector<packing::Identity> identities_;
   base::ProgressBar& progress_;
   std::vector<std::unique_ptr<objects::Store>> stores_;
-  std::vector<Catalog> lives_;
+  std::vector<Catalog> timelines_;
   std::vector<std::string> faults_;
   std::vector<std::pair<std::string, std::string>> origins_;
 };

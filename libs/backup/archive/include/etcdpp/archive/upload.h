@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include <etcdpp/archive/coverage.h>
 #include <etcdpp/archive/log_tail.h>
-#include <etcdpp/archive/outline.h>
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/logger.h>
 #include <etcdpp/exchange/export.h>
@@ -16,7 +16,7 @@
 
 namespace etcdpp::archive {
 
-/// The member that adds to an archive. Shipper and Keeper share this.
+/// The member that adds to an archive. Shipper and Maintenance share this.
 struct Writer {
   base::Env& env;
   const base::Clock& clock;
@@ -28,22 +28,23 @@ struct Writer {
   std::vector<packing::Recipient> recipients{};
 };
 
-/// The folder of one life, as a member uses it. Threads: that of the store. Errors: those of the store and the sources.
+/// The folder of one timeline, as a member uses it. Threads: that of the store. Errors: those of the store and the
+/// sources.
 struct Folder {
   const Writer& writer;
   objects::Store& store;
-  Life life;
+  Timeline timeline;
 
-  std::string address() const { return store.address(folder_of(life)); }
+  std::string address() const { return store.address(folder_of(timeline)); }
   /// Objects with other names are left out.
   base::Result<> list(const std::function<base::Result<>(const Item&)>& visit) const;
-  base::Result<Outline> outline() const;
+  base::Result<Coverage> coverage() const;
 
   /// Sends the entries that `tail` has found, with those of `moments` that are among them.
-  base::Result<Item> put_piece(LogTail& tail, const LogTail::Entries& entries, std::uint64_t request_before,
+  base::Result<Item> put_chunk(LogTail& tail, const LogTail::Entries& entries, std::uint64_t request_before,
                                std::span<const Applied> moments) const;
   /// Sends a database in the format of `snapshot save`. `time` is when the export began.
-  base::Result<Item> put_database(exchange::Export& source, std::int64_t time,
+  base::Result<Item> put_snapshot(exchange::Export& source, std::int64_t time,
                                   const exchange::Export::Pace& pace) const;
 };
 

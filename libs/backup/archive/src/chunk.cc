@@ -1,4 +1,4 @@
-#include "piece.h"
+#include "chunk.h"
 
 #include <string>
 #include <utility>
@@ -39,7 +39,7 @@ std::uint64_t EntryHead::request() const {
   return 0;
 }
 
-PieceWriter::PieceWriter(packing::Sink& sink, const wal::Metadata& owner, const std::vector<wal::Moment>& moments)
+ChunkWriter::ChunkWriter(packing::Sink& sink, const wal::Metadata& owner, const std::vector<wal::Moment>& moments)
     : sink_(sink) {
   encoder_.append(wal::RecordType::kCrc, {}, frames_);
   encoder_.append(wal::RecordType::kMetadata, wal::encode_metadata(owner), frames_);
@@ -48,7 +48,7 @@ PieceWriter::PieceWriter(packing::Sink& sink, const wal::Metadata& owner, const 
   encoder_.append(wal::RecordType::kCrc, lines, frames_);
 }
 
-base::Result<> PieceWriter::add(base::BytesView entry) {
+base::Result<> ChunkWriter::add(base::BytesView entry) {
   const EntryHead head = head_of(entry);
   // A reader of logs begins at a marker.
   if (state_.commit == 0)
@@ -62,15 +62,15 @@ base::Result<> PieceWriter::add(base::BytesView entry) {
   return {};
 }
 
-base::Result<> PieceWriter::finish() {
+base::Result<> ChunkWriter::finish() {
   char state[proto::kMaxHardStateSize];
   encoder_.append(wal::RecordType::kState, {state, proto::encode_hard_state(state_, state)}, frames_);
   ETCDPP_TRY(sink_.write(frames_));
   return sink_.finish();
 }
 
-base::Result<std::vector<wal::Moment>> read_piece(std::unique_ptr<base::File> file, const Item& item,
-                                                  const PieceVisitor& visit) {
+base::Result<std::vector<wal::Moment>> read_chunk(std::unique_ptr<base::File> file, const Item& item,
+                                                  const ChunkVisitor& visit) {
   const base::Error other(packing::Errc::kDamaged, "it does not have the entries that its name says");
   std::vector<wal::Moment> moments;
   std::uint64_t last = item.after;

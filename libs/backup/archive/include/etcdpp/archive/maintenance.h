@@ -19,13 +19,13 @@ namespace etcdpp::archive {
 
 /// Does the long work on an archive, so that the newest writes (Shipper) never wait for it.
 ///
-/// - It adds a database if none leads to the newest piece, if a restore would apply too much log, or if the retention
+/// - It adds a database if none leads to the newest chunk, if a restore would apply too much log, or if the retention
 ///   needs one.
-/// - It joins the small pieces of this process, so that their number stays low.
+/// - It joins the small chunks of this process, so that their number stays low.
 /// - It deletes what the retention no longer needs, whichever member has written it.
 ///
 /// Threads: step() in one; the rest in any.
-class Keeper {
+class Maintenance {
  public:
   struct Exported {
     std::unique_ptr<exchange::Export> database;
@@ -40,29 +40,29 @@ class Keeper {
     /// Zero keeps everything.
     base::Duration retention{};
     /// The log after a database may grow to this size, or to that of the database.
-    std::uint64_t log_per_database = 512U << 20;
-    std::size_t pieces_to_join = 256;
+    std::uint64_t wal_per_snapshot = 512U << 20;
+    std::size_t chunks_to_join = 256;
   };
-  explicit Keeper(Ports ports) : ports_(std::move(ports)) {}
+  explicit Maintenance(Ports ports) : ports_(std::move(ports)) {}
 
   /// Sending starts after this log index. The archive may have a gap before it.
-  void begin(const Life& life, std::uint64_t after);
-  /// This piece was sent.
-  void note(const Item& piece, std::span<const Applied> moments);
-  /// Whether a database leads to the pieces since begin().
-  bool has_beginning() const;
+  void begin(const Timeline& timeline, std::uint64_t after);
+  /// This chunk was sent.
+  void note(const Item& chunk, std::span<const Applied> moments);
+  /// Whether a database leads to the chunks since begin().
+  bool has_base_snapshot() const;
 
   /// Does what is due. It sends no request while the cluster is idle, except to delete what has expired.
   base::Result<> step();
 
  private:
   struct Sent {
-    Item piece;
+    Item chunk;
     std::vector<Applied> moments;
   };
   /// What the Shipper has told.
-  struct News {
-    Life life{};
+  struct Progress {
+    Timeline timeline{};
     /// The number of calls of begin(), and the entry of the last one.
     std::uint64_t begun = 0;
     std::uint64_t after = 0;
@@ -70,32 +70,32 @@ class Keeper {
     std::uint64_t bytes = 0;
   };
 
-  bool survey_is_due(const News& news) const;
-  base::Result<> survey(const Folder& folder, const News& news);
+  bool listing_is_due(const Progress& progress) const;
+  base::Result<> list_folder(const Folder& folder, const Progress& progress);
   /// The entry that the next database must have, if one is due.
-  std::optional<std::uint64_t> due_database(const Outline& outline, const News& news) const;
-  std::uint64_t room_for_log(const Outline& outline) const;
-  base::Result<> expire(const Folder& folder, const Outline& outline);
+  std::optional<std::uint64_t> due_snapshot(const Coverage& coverage, const Progress& progress) const;
+  std::uint64_t room_for_log(const Coverage& coverage) const;
+  base::Result<> expire(const Folder& folder, const Coverage& coverage);
   /// The time after which the retention needs another database.
-  base::Duration database_interval() const;
-  std::vector<Sent> take_pieces_to_join(const Life& life);
+  base::Duration snapshot_interval() const;
+  std::vector<Sent> take_chunks_to_join(const Timeline& timeline);
   base::Result<> join(const Folder& folder);
 
   const Ports ports_;
 
   mutable std::mutex mutex_;
-  News news_ ETCDPP_GUARDED_BY(mutex_);
+  Progress progress_ ETCDPP_GUARDED_BY(mutex_);
   std::deque<Sent> sent_ ETCDPP_GUARDED_BY(mutex_);
-  /// The value of News::begun for which there is a beginning, or 0.
+  /// The value of Progress::begun for which there is a beginning, or 0.
   std::atomic<std::uint64_t> confirmed_{0};
 
   // Only step() uses these.
-  News surveyed_;
-  base::Instant survey_again_{};
+  Progress listed_;
+  base::Instant next_listing_{};
   std::uint64_t room_ = 0;
   /// When the next database leaves the time of the retention.
   std::optional<std::int64_t> next_expiry_;
-  /// The paths of the pieces that the last joined one replaces.
+  /// The paths of the chunks that the last joined one replaces.
   std::vector<std::string> replaced_;
   bool may_delete_ = true;
 };

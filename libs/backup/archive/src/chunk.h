@@ -28,9 +28,9 @@ inline bool is_of_type(const wal::Record& record, wal::RecordType type) {
 }
 
 /// Writes committed entries as a segment of a log. The moments are in a crc record, whose data other readers ignore.
-class PieceWriter {
+class ChunkWriter {
  public:
-  PieceWriter(packing::Sink& sink, const wal::Metadata& owner, const std::vector<wal::Moment>& moments);
+  ChunkWriter(packing::Sink& sink, const wal::Metadata& owner, const std::vector<wal::Moment>& moments);
   base::Result<> add(base::BytesView entry);
   /// Adds a hard state that commits all entries, and finishes the sink.
   base::Result<> finish();
@@ -42,11 +42,11 @@ class PieceWriter {
   raft::HardState state_;
 };
 
-using PieceVisitor = std::function<base::Result<>(const EntryHead& head, base::BytesView entry)>;
+using ChunkVisitor = std::function<base::Result<>(const EntryHead& head, base::BytesView entry)>;
 
-/// Visits the entries of a plain piece, and returns its moments. The file may have any bytes.
+/// Visits the entries of a plain chunk, and returns its moments. The file may have any bytes.
 /// Errors: packing::Errc::kDamaged unless it is whole and has what `item` says, and those of `visit` and the system.
-base::Result<std::vector<wal::Moment>> read_piece(std::unique_ptr<base::File> file, const Item& item,
-                                                  const PieceVisitor& visit);
+base::Result<std::vector<wal::Moment>> read_chunk(std::unique_ptr<base::File> file, const Item& item,
+                                                  const ChunkVisitor& visit);
 
 }  // namespace etcdpp::archive
