@@ -25,7 +25,6 @@ class Signature {
 
   std::string_view method() const;
   const std::vector<std::string>& skipped() const { return skipped_; }
-  bool can_sign() const { return can_sign_; }
   /// Errors: kVerifyOnly and kCannotSign.
   base::Result<std::string> sign(std::string_view message) const;
   bool verify(std::string_view message, std::string_view signature) const;

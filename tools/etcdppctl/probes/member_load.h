@@ -17,16 +17,13 @@ struct RequestTotals {
 struct MemberLoad {
   double requests = 0;  ///< answered calls, without streams
   double failed = 0;    ///< those that failed because of the server, as etcd's official alerts count them
-  /// Reads and writes that took longer than kSlowSeconds. Members before 3.7 do not tell it.
+  /// Reads and writes that took longer than 128 ms, a bound of their histogram. Members before 3.7 do not tell it.
   std::optional<double> slow{};
   double syncs = 0;  ///< of the log
   double sync_seconds = 0;
   /// By the kind of request, such as "Put". Members before 3.7 do not tell them.
   std::map<std::string, RequestTotals> kinds{};
 };
-
-/// The limit is one of the steps by which the members count.
-inline constexpr double kSlowSeconds = 0.128;
 
 /// Reads Prometheus' text format. Lines that it does not understand do not count.
 MemberLoad read_load(std::string_view metrics);

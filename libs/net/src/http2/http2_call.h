@@ -152,7 +152,6 @@ class Http2Call final : public GrpcCall, private Timer, private ReceiveGrant {
   void feed(std::string_view bytes);
   /// Returns false if the prefix of the message is not acceptable.
   bool begin_message();
-  void hold_part(std::string_view bytes);
   void deliver(std::string_view message);
   void handle_end();
   void fail_receive(StatusCode code, std::string_view message);

@@ -21,8 +21,6 @@ base::Result<std::uint64_t> parse_hex_id(base::BytesView text) {
 
 using backend::Bucket;
 
-constexpr std::string_view kAuthRevisionKey = "authRevision";
-
 }  // namespace
 
 void BackendMembershipRows::put_member(const MemberRecord& member) {
@@ -41,11 +39,6 @@ void BackendMembershipRows::put_cluster_version(std::string_view version) {
 
 void BackendMembershipRows::put_downgrade(const Downgrade& downgrade) {
   backend_.buffer().put(Bucket::kCluster, kDowngradeKey, downgrade_json(downgrade));
-}
-
-base::Result<std::uint64_t> read_auth_revision(const backend::ReadTransaction& rows) {
-  ETCDPP_ASSIGN(const auto row, rows.get(Bucket::kAuth, kAuthRevisionKey));
-  return row && row->size() == 8 ? base::get_be64(row->data()) : 1;
 }
 
 base::Result<Membership> load_membership(const exchange::BucketScan& scan) {

@@ -57,7 +57,4 @@ base::Result<Membership> load_membership(const exchange::BucketScan& scan);
 /// The membership as etcd 3.6 and older read it from .snap files and from snapshots of other members.
 base::SharedBytes store_document(const Membership& membership);
 
-/// The revision of users and roles. A new store has revision 1, even before its first commit.
-base::Result<std::uint64_t> read_auth_revision(const backend::ReadTransaction& rows);
-
 }  // namespace etcdpp::server

@@ -62,7 +62,6 @@ class ReceivedSnapshot {
   void cancel() { cancelled_.store(true, std::memory_order_relaxed); }
 
   const raft::SnapshotMetadata& metadata() const { return metadata_; }
-  std::uint64_t body_bytes() const { return written_; }
   base::Instant begun() const { return begun_; }
   /// How long finish() took to make the database durable.
   base::Duration last_sync() const { return last_sync_; }
