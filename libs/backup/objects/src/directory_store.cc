@@ -1,5 +1,7 @@
 #include "directory_store.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -122,9 +124,13 @@ class DirectoryStore final : public Store {
 
   base::Result<> visit_file(const std::string& name, const Visit& visit) {
     const auto file = env_.open(address(name), base::OpenMode::kReadOnly);
-    if (!file) return is_absence(file.error()) ? base::Result<>() : file.error();
-    ETCDPP_ASSIGN(const std::uint64_t size, (*file)->size());
-    return visit({name, size});
+    if (!file && is_absence(file.error())) return {};
+    // A file that cannot be read is still listed, as in a bucket. Only get() fails for it.
+    Object object{name, file ? (*file)->size().value_or(0) : 0};
+    struct stat status = {};
+    if (::stat(address(name).c_str(), &status) == 0)
+      object.modified_milliseconds = status.st_mtim.tv_sec * 1000 + status.st_mtim.tv_nsec / 1'000'000;
+    return visit(object);
   }
 
   const std::string root_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <etcdpp/base/bytes.h>
+#include <etcdpp/base/rfc3339.h>
 #include <etcdpp/objects/errc.h>
 
 #include "addresses.h"
@@ -69,7 +70,7 @@ std::optional<ListPage> read_list_page(const XmlElement& document) {
     auto key = encoded ? uri_decoded(entry["Key"].text) : std::optional(entry["Key"].text);
     const auto size = parse_size(entry["Size"].text);
     if (!key || !size) return std::nullopt;
-    page.objects.push_back({*std::move(key), *size});
+    page.objects.push_back({*std::move(key), *size, base::parse_rfc3339(entry["LastModified"].text)});
   }
   if (document["IsTruncated"].text != "true") return page;
   page.next_token = document["NextContinuationToken"].text;

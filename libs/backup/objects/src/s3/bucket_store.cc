@@ -103,10 +103,11 @@ class BucketStore final : public Store {
       std::string& token = query["continuation-token"];
       if (!page || (!token.empty() && page->next_token == token))
         return base::Error(Errc::kRefused, "its list of " + address(prefix) + " is malformed");
-      for (const auto& [key, size] : page->objects) {
+      for (const auto& [key, size, modified] : page->objects) {
         if (!key.starts_with(prefix_ + prefix)) continue;
         // Consoles mark a folder with a key that ends with "/".
-        if (const std::string name = key.substr(prefix_.size()); check_name(name)) ETCDPP_TRY(visit({name, size}));
+        if (const std::string name = key.substr(prefix_.size()); check_name(name))
+          ETCDPP_TRY(visit({name, size, modified}));
       }
       if (page->next_token.empty()) return {};
       token = page->next_token;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -12,10 +13,16 @@
 
 namespace etcdpp::objects {
 
+/// An entry of a listing.
 struct Object {
   std::string name;
   std::uint64_t size = 0;
-  friend bool operator==(const Object&, const Object&) = default;
+  /// When it was written, by the clock of the store, since 1970. Some servers round it to seconds, and AWS reports the
+  /// start of a multipart upload. It is empty if the store does not report it.
+  std::optional<std::int64_t> modified_milliseconds{};
+
+  /// Compares name and size.
+  friend bool operator==(const Object& a, const Object& b) { return a.name == b.name && a.size == b.size; }
 };
 
 /// A place for backups: a directory, or a prefix in a bucket of S3. It has objects, which are written as a whole.
