@@ -169,7 +169,7 @@ int main(int argc, char** argv) {
   std::atomic<bool> started{false}, served{false}, removed{false};
   const auto is_alive = [&] { return !started || clock.now() - server->last_turn() < service.watchdog; };
   std::thread starter([&] {
-    const bool takes_over = base::posix_env().exists(config.snap_dir() + "/db");
+    const bool takes_over = base::posix_env().exists(config.paths().etcd_database());
     auto result = server::Server::start({
         .config = config,
         .env = base::posix_env(),

@@ -3,6 +3,7 @@
 #include <string>
 
 #include <etcdpp/backend/backend.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/env.h>
 
 namespace etcdpp::backend {
@@ -10,13 +11,13 @@ namespace etcdpp::backend {
 /// The paths in a --data-dir.
 struct DatabasePaths {
   explicit DatabasePaths(const std::string& data_dir, const std::string& file = kDatabaseFile)
-      : member(data_dir + "/member"),
-        etcd_database(member + "/snap/db"),
-        directory(member + "/etcdpp"),
-        lock(directory + "/lock"),
+      : member(base::DataPaths(data_dir).member_dir()),
+        etcd_database(base::DataPaths(data_dir).etcd_database()),
+        directory(base::DataPaths(data_dir).own_dir()),
+        lock(base::DataPaths(data_dir).lock()),
         database(directory + "/" + file),
         unfinished(database + ".new"),
-        clean_stop(directory + "/clean-stop") {}
+        clean_stop(base::DataPaths(data_dir).clean_stop()) {}
   explicit DatabasePaths(const Options& options) : DatabasePaths(options.data_dir, options.file) {}
 
   std::string member, etcd_database, directory, lock, database;

@@ -6,6 +6,7 @@
 #include <system_error>
 #include <utility>
 
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/inspect/database/files.h>
 #include <etcdpp/inspect/database/source.h>
@@ -182,15 +183,16 @@ std::optional<LogRest> find_log_rest(base::Env& env, const std::string& path, co
   if (!file) return std::nullopt;
   const std::filesystem::path name = std::filesystem::path(*file).filename();
   const std::filesystem::path member = directory_above(directory_above(*file));
-  const bool has_usual_name = name == "data.lmdb" || name == "db";
+  const bool has_usual_name = name == base::DataPaths::kDatabase || name == base::DataPaths::kEtcdDatabase;
   const auto engine = detect_engine(env, *file).value_or(std::nullopt);
   // Only members write the format of etcdpp, but snapshots have that of etcd.
   if (!engine || (engine == Engine::kBbolt && !has_usual_name && wal_dir.empty())) return std::nullopt;
 
   LogRest rest{.file = *file, .log_is_elsewhere = !wal_dir.empty()};
-  const std::string own_log = (member / "wal").string();
+  const std::string own_log = (member / base::DataPaths::kWal).string();
   const bool has_own_log = has_usual_name && wal::exists(env, own_log);
-  if (has_own_log || member.filename() == "member") rest.data_directory = directory_above(member).string();
+  if (has_own_log || member.filename() == base::DataPaths::kMember)
+    rest.data_directory = directory_above(member).string();
   if (wal_dir.empty() ? !has_own_log : !wal::exists(env, wal_dir)) {
     rest.doubt = wal_dir.empty() ? "there is no log beside " + *file : "there is no log in " + wal_dir;
     rest.doubt += ", and the writes of the last seconds before a crash are only there";

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include <etcdpp/backend/database_file.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/exchange/advice.h>
 #include <etcdpp/exchange/import.h>
@@ -37,7 +38,7 @@ raft::Index last_to_apply(const LogRest& rest) {
 
 /// The error says which of two databases counts.
 base::Result<Rival> look_at_rival(base::Env& env, const std::string& data_dir, const LogRest& rest, const FileState& ours, base::ProgressBar& progress) {
-  const std::string theirs = wal::snap_directory(data_dir) + "/db";
+  const std::string theirs = base::DataPaths(data_dir).etcd_database();
   if (!env.exists(theirs)) return Rival::kNone;
   ETCDPP_ASSIGN(const auto file, env.open(theirs, base::OpenMode::kReadOnly));
   ETCDPP_ASSIGN(const std::uint64_t size, file->size());
@@ -111,9 +112,9 @@ base::Result<raft::Index> write_database(base::Env& env, LogRest& rest, const st
 }  // namespace
 
 base::Result<ConvertedForEtcd> convert_for_etcd(base::Env& env, const std::string& data_dir, const std::string& wal_dir, bool dry_run, base::ProgressBar& progress) {
-  const std::string from = backend::database_path(data_dir), theirs = wal::snap_directory(data_dir) + "/db";
+  const std::string from = backend::database_path(data_dir), theirs = base::DataPaths(data_dir).etcd_database();
   const std::string own = is_mount_point(wal::own_directory(data_dir)) ? from : wal::own_directory(data_dir);
-  const std::string log = wal_dir.empty() ? wal::wal_directory(data_dir) : wal_dir;
+  const std::string log = base::DataPaths(data_dir, wal_dir).wal_dir();
   // etcd knows no floor, so it would break the member's promises.
   if (const auto promises = repair::read_promises(env, data_dir); repair::is_refilling(env, data_dir) || (promises && *promises && (*promises)->underway))
     return base::Error(repair::Errc::kRefilling, data_dir + " is being refilled or repaired; let etcdppd run on it until it serves clients");

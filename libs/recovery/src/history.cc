@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/recovery/errc.h>
 #include <etcdpp/recovery/volumes.h>
 #include <etcdpp/wal/layout.h>
@@ -166,7 +167,7 @@ class HistoryReader {
 
   base::Result<> add_member(const std::string& path) {
     Places places = places_in_data_directory(env_, path);
-    if (env_.exists(wal::member_directory(path) + "/DIVERGED")) {
+    if (env_.exists(base::DataPaths(path).diverged())) {
       places.databases.clear();
       history_.left_out.push_back("The database in " + path + " is not used, because its member has found that its data differ from those of the others.");
     }
@@ -177,7 +178,7 @@ class HistoryReader {
   void add_chapter(const std::string& path, const std::vector<std::string>& names, const Times& times) {
     note(times);
     if (times.last) history_.last_moments[path] = *times.last;
-    const bool has_begun = std::ranges::any_of(names, [](const std::string& name) { return name.ends_with(".wal") || name.ends_with(".db"); });
+    const bool has_begun = std::ranges::any_of(names, [](const std::string& name) { return wal::has_segment_suffix(name) || name.ends_with(".db"); });
     if (times.first && !has_begun) return;
     sources_.push_back({places_in_log_directory(path, names), "is no archive, data directory or log directory", true});
   }

@@ -1,8 +1,8 @@
 #include "new_database.h"
 
 #include <etcdpp/backend/fresh_database.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/bolt/file_writer.h>
-#include <etcdpp/wal/layout.h>
 
 namespace etcdpp::recovery {
 
@@ -53,7 +53,7 @@ base::Result<std::unique_ptr<NewDatabase>> new_own_database(const backend::Optio
 }
 
 base::Result<std::unique_ptr<NewDatabase>> new_etcd_database(base::Env& env, const std::string& data_dir) {
-  ETCDPP_ASSIGN(auto file, bolt::FileWriter::create(env, wal::snap_directory(data_dir) + "/db"));
+  ETCDPP_ASSIGN(auto file, bolt::FileWriter::create(env, base::DataPaths(data_dir).etcd_database()));
   return std::make_unique<EtcdDatabase>(std::move(file));
 }
 

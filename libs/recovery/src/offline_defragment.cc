@@ -13,6 +13,7 @@
 
 #include <etcdpp/backend/backend.h>
 #include <etcdpp/backend/database_file.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/bolt/file_writer.h>
 #include <etcdpp/bolt/reader.h>
 #include <etcdpp/recovery/errc.h>
@@ -38,7 +39,7 @@ base::Result<BoltLock> lock_bolt_file(const std::string& path) {
 base::Result<backend::Defragmented> defragment_bolt_file(base::Env& env, const base::Clock& clock, const std::string& directory, const Progress& progress) {
   const base::Instant begin = clock.now();
   // If the file is a link to another disk, the data stay there.
-  const std::string path = real_path(env, directory + "/db");
+  const std::string path = real_path(env, directory + "/" + base::DataPaths::kEtcdDatabase);
   ETCDPP_ASSIGN(const BoltLock lock, lock_bolt_file(path));
   ETCDPP_ASSIGN(const auto reader, bolt::Reader::open(env, path));
   ETCDPP_ASSIGN(const auto buckets, reader->buckets());
@@ -64,7 +65,7 @@ base::Result<backend::Defragmented> defragment_bolt_file(base::Env& env, const b
 
 base::Result<backend::Defragmented> offline_defragment(base::Env& env, const base::Clock& clock, const std::string& data_dir, const Progress& progress) {
   const std::string path = backend::database_path(data_dir);
-  if (!env.exists(path) && env.exists(wal::snap_directory(data_dir) + "/db"))
+  if (!env.exists(path) && env.exists(base::DataPaths(data_dir).etcd_database()))
     return defragment_bolt_file(env, clock, wal::snap_directory(data_dir), progress);
   ETCDPP_ASSIGN(const auto file, backend::DatabaseFile::open(env, path));
   ETCDPP_ASSIGN(const auto identity, file->identity());

@@ -4,6 +4,7 @@
 #include <system_error>
 #include <utility>
 
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/recovery/errc.h>
 #include <etcdpp/wal/layout.h>
@@ -31,7 +32,7 @@ Staging::Staging(base::Env& env, const std::string& data_dir, const std::string&
     : env_(env),
       data_dir_(real_path(env, data_dir)),
       member_dir_(real_path(env, wal::member_directory(data_dir_))),
-      wal_dir_(real_path(env, wal_dir.empty() ? wal::wal_directory(data_dir_) : wal_dir)),
+      wal_dir_(real_path(env, base::DataPaths(data_dir_, wal_dir).wal_dir())),
       neighbours_{real_or_empty(env, neighbours.source), real_or_empty(env, neighbours.scratch)},
       first_(first),
       made_(env) {}
@@ -70,7 +71,7 @@ std::string Staging::log_branch() const {
 
 base::Result<> Staging::check_layout() const {
   for (const std::string& path : {data_dir_, member_dir_, wal_dir_}) ETCDPP_TRY(check_no_link(env_, path));
-  const std::string needed[] = {below(member_dir_, "snap"), below(member_dir_, "etcdpp"), data_dir_ + kSuffix,
+  const std::string needed[] = {below(member_dir_, base::DataPaths::kSnap), below(member_dir_, base::DataPaths::kOwn), data_dir_ + kSuffix,
                                 data_dir_ + kPlaceInside,   member_dir_ + kPlaceInside,   below(data_dir_, kLockName)};
   for (const std::string& path : needed) {
     if (!is_within(path, wal_dir_) && !is_within(wal_dir_, path)) continue;
@@ -119,7 +120,7 @@ base::Result<> Staging::remove_leftover(const std::string& path) {
   const std::string branch = log_branch();
   const auto is_ours = [&](const std::string& name) {
     const std::string stem = name.ends_with(".tmp") ? name.substr(0, name.rfind('.')) : name;
-    return lock && (name == kLockName || name == "member" || stem == "wal" || (stem == branch && !stem.empty()));
+    return lock && (name == kLockName || name == base::DataPaths::kMember || stem == base::DataPaths::kWal || (stem == branch && !stem.empty()));
   };
   const auto names = env_.list(path);
   if (!names || !std::ranges::all_of(*names, is_ours) || real_path(env_, path) != path ||
@@ -160,7 +161,7 @@ base::Result<> Staging::take_places() {
     return {};
   }
   ETCDPP_TRY(take(log_, wal_dir_ + (env_.exists(wal_dir_) ? kPlaceInside : kSuffix)));
-  unfinished_log_ = below(log_.path, "wal");
+  unfinished_log_ = below(log_.path, base::DataPaths::kWal);
   return {};
 }
 
@@ -191,7 +192,7 @@ base::Result<> Staging::publish() {
   } else if (log_.lock) {
     ETCDPP_TRY(plan(unfinished_log_, wal_dir_, log));
     ETCDPP_TRY(env_.sync_directory(log_.path));
-  } else if (branch != "member") {
+  } else if (branch != base::DataPaths::kMember) {
     log = {{below(data_.path, branch), below(data_dir_, branch)}};
   }
   data.insert(first_ == First::kLog ? data.begin() : data.end(), log.begin(), log.end());

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <etcdpp/backend/database_file.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/bolt/file_writer.h>
 #include <etcdpp/exchange/export.h>
@@ -13,7 +14,6 @@
 #include <etcdpp/inspect/log/records.h>
 #include <etcdpp/recovery/errc.h>
 #include <etcdpp/recovery/volumes.h>
-#include <etcdpp/wal/layout.h>
 
 #include "paths.h"
 #include "stopped_member.h"
@@ -92,7 +92,7 @@ base::Result<MigratedStorage> migrate_storage(base::Env& env, const std::string&
 
 base::Result<MigratedStorage> migrate_storage(base::Env& env, const std::string& data_dir, const std::string& wal_dir, StorageVersion target, bool force,
                                               base::ProgressBar& progress) {
-  const std::string path = wal::snap_directory(data_dir) + "/db";
+  const std::string path = base::DataPaths(data_dir).etcd_database();
   if (!env.exists(path) && env.exists(backend::database_path(data_dir))) {
     base::ShellCommand back("etcdppctl");
     back.word("migrate").flag("--to-etcd", data_dir);
@@ -101,7 +101,7 @@ base::Result<MigratedStorage> migrate_storage(base::Env& env, const std::string&
                                           "` while the cluster runs, and then `" + back.text() + "`");
   }
   if (!env.exists(path)) return base::Error(Errc::kNoData, "there is no database of etcd at " + path);
-  const std::string log = wal_dir.empty() ? wal::wal_directory(data_dir) : wal_dir;
+  const std::string log = base::DataPaths(data_dir, wal_dir).wal_dir();
   ETCDPP_ASSIGN(const auto lock, lock_stopped_member(env, log));
   ETCDPP_ASSIGN(const auto source, inspect::database::open_bolt_source(env, path));
   ETCDPP_ASSIGN(const auto foreign, source->foreign_buckets());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/inspect/log/records.h>
 #include <etcdpp/recovery/errc.h>
 #include <etcdpp/recovery/lineage.h>
@@ -57,11 +58,11 @@ bool is_running(base::Env& env, const std::string& log) {
 
 std::vector<std::string> databases_in(base::Env& env, const std::string& directory) {
   std::vector<std::string> found;
-  const std::string own = wal::own_directory(directory) + "/data.lmdb", snap = wal::snap_directory(directory);
+  const std::string own = base::DataPaths(directory).database(), snap = wal::snap_directory(directory);
   if (env.exists(own)) found.push_back(own);
   if (const auto names = env.list(snap))
     for (const std::string& name : *names)
-      if (name == "db" || wal::parse_database_snapshot_name(name)) found.push_back(snap + "/" + name);
+      if (name == base::DataPaths::kEtcdDatabase || wal::parse_database_snapshot_name(name)) found.push_back(snap + "/" + name);
   return found;
 }
 
@@ -76,7 +77,7 @@ void note_repairs(base::Env& env, MemberFiles& files) {
 /// Otherwise, the member has everything that is of use in its old files.
 bool may_need_old_files(base::Env& env, const MemberFiles& files) {
   const DatabaseFacts* database = files.newest_database();
-  return files.refilling || env.exists(wal::member_directory(files.directory) + "/REPLACING") || !files.log || !files.log->damage.empty() || !database ||
+  return files.refilling || env.exists(base::DataPaths(files.directory).replacing()) || !files.log || !files.log->damage.empty() || !database ||
          !database->state.damage.empty();
 }
 
@@ -85,7 +86,7 @@ Places places_set_aside(base::Env& env, const std::string& data_dir, const std::
   const std::string name = directory.substr(directory.rfind('/') + 1);
   Places places = places_in_data_directory(env, directory);
   places.log = repair::SetAside(env, data_dir, {}, name).log_directory();
-  if (const std::string database = wal::own_directory(data_dir) + "/" + name + "/data.lmdb"; env.exists(database)) places.databases.push_back(database);
+  if (const std::string database = wal::own_directory(data_dir) + "/" + name + "/" + base::DataPaths::kDatabase; env.exists(database)) places.databases.push_back(database);
   return places;
 }
 
@@ -115,7 +116,7 @@ Places places_in_data_directory(base::Env& env, const std::string& directory) { 
 
 base::Result<MemberFiles> look_at(base::Env& env, const Places& places, Running running, const std::string& scratch, base::ProgressBar& progress) {
   MemberFiles files{.directory = places.directory, .log = {}, .databases = {}, .unreadable = {}};
-  files.diverged = env.exists(wal::member_directory(places.directory) + "/DIVERGED");
+  files.diverged = env.exists(base::DataPaths(places.directory).diverged());
   note_repairs(env, files);
   const base::Error refused(Errc::kRunning, places.directory + ": stop the member first, or name a copy of its directory");
   if (running == Running::kRefuse && is_running(env, places.log)) return refused;

@@ -4,6 +4,7 @@
 
 #include <etcdpp/backend/database_file.h>
 #include <etcdpp/backend/errc.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/storage_fault.h>
 #include <etcdpp/repair/errc.h>
 #include <etcdpp/repair/known_loss.h>
@@ -61,14 +62,14 @@ class Examiner {
       : env_(env),
         setting_(setting),
         finding_(finding),
-        wal_dir_(setting.wal_dir.empty() ? wal::wal_directory(setting.data_dir) : setting.wal_dir) {}
+        wal_dir_(base::DataPaths(setting.data_dir, setting.wal_dir).wal_dir()) {}
 
   base::Result<Examination> run() {
     ETCDPP_TRY(read_files());
     Facts facts{.mode = setting_.mode,
                 .obstacle = obstacle(),
                 .requested = finding_ == Kind::kRequested,
-                .diverged = env_.exists(wal::member_directory(setting_.data_dir) + "/DIVERGED"),
+                .diverged = env_.exists(base::DataPaths(setting_.data_dir).diverged()),
                 .restored = was_restored(env_, setting_.data_dir)};
     judge_log(facts);
     if (facts.obstacle == Reason::kNone && is_old_copy_of_log(facts)) facts.obstacle = Reason::kLogDirectoryAbsent;
@@ -119,7 +120,7 @@ class Examiner {
     if (const auto& ids = database_.identity; ids.member_id && ids.cluster_id)
       owners.push_back({*ids.member_id, *ids.cluster_id});
     if (std::ranges::adjacent_find(owners, std::ranges::not_equal_to()) != owners.end() ||
-        env_.exists(wal::snap_directory(setting_.data_dir) + "/db"))
+        env_.exists(base::DataPaths(setting_.data_dir).etcd_database()))
       return Reason::kForeignFiles;
     return setting_.forced ? Reason::kForced : Reason::kNone;
   }

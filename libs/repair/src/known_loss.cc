@@ -1,5 +1,6 @@
 #include <etcdpp/repair/known_loss.h>
 
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/raft/errc.h>
 #include <etcdpp/repair/errc.h>
@@ -34,7 +35,7 @@ KnownLoss::KnownLoss(base::Env& env, const std::string& data_dir, const std::str
     : env_(env),
       data_dir_(data_dir),
       member_dir_(wal::member_directory(data_dir)),
-      wal_dir_(wal_dir.empty() ? wal::wal_directory(data_dir) : wal_dir),
+      wal_dir_(base::DataPaths(data_dir, wal_dir).wal_dir()),
       fence_(wal_dir_ + "/" + std::string(wal::kFenceName)) {}
 
 bool KnownLoss::promises_are_outdated() const {

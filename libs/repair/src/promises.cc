@@ -1,5 +1,6 @@
 #include <etcdpp/repair/promises.h>
 
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/no_space.h>
 #include <etcdpp/base/storage_fault.h>
 #include <etcdpp/repair/errc.h>
@@ -58,7 +59,7 @@ base::Result<> write_copies(base::File& file, std::size_t first, base::BytesView
 }
 
 std::string restored_path(const std::string& data_dir) {
-  return wal::member_directory(data_dir) + "/RESTORED";
+  return base::DataPaths(data_dir).restored();
 }
 
 }  // namespace
@@ -69,11 +70,11 @@ std::string_view to_string(Method method) {
 }
 
 std::string promises_path(const std::string& data_dir) {
-  return wal::own_directory(data_dir) + "/promises";
+  return base::DataPaths(data_dir).promises();
 }
 
 std::string refilling_path(const std::string& data_dir) {
-  return wal::member_directory(data_dir) + "/REFILLING";
+  return base::DataPaths(data_dir).refilling();
 }
 
 base::Result<std::optional<Promises>> read_promises(base::Env& env, const std::string& data_dir) {

@@ -6,10 +6,10 @@
 #include <nlohmann/json.hpp>
 
 #include <etcdpp/base/bytes.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/repair/errc.h>
 #include <etcdpp/repair/known_loss.h>
-#include <etcdpp/wal/fence.h>
 #include <etcdpp/wal/layout.h>
 
 namespace etcdpp::repair {
@@ -111,14 +111,13 @@ std::vector<std::string> damaged_directories(base::Env& env, const std::string& 
 SetAside::SetAside(base::Env& env, const std::string& data_dir, const std::string& wal_dir, const std::string& name)
     : env_(env),
       data_dir_(data_dir),
-      wal_dir_(wal_dir.empty() ? wal::wal_directory(data_dir) : wal_dir),
+      wal_dir_(base::DataPaths(data_dir, wal_dir).wal_dir()),
       name_(name),
       path_(wal::member_directory(data_dir) + "/" + name) {}
 
 base::Result<> SetAside::log() const {
   ETCDPP_TRY(move(wal_dir_, wal::wal_directory(path_), [](const std::string& name) {
-    if (name == wal::kFenceName) return false;
-    return name.ends_with(".wal") || (name.contains(".wal.") && name.ends_with(".broken"));
+    return wal::has_segment_suffix(name) || (name.contains(".wal.") && name.ends_with(".broken"));
   }));
   return move(wal::snap_directory(data_dir_), wal::snap_directory(path_),
               [](const std::string& name) { return name.contains(".snap"); });
@@ -126,20 +125,21 @@ base::Result<> SetAside::log() const {
 
 base::Result<> SetAside::database() const {
   ETCDPP_TRY(move(wal::own_directory(data_dir_), wal::own_directory(path_), [](const std::string& name) {
-    return name == "data.lmdb" || name == "data.lmdb-lock" || name.starts_with("received-");
+    return name == base::DataPaths::kDatabase || name == std::string(base::DataPaths::kDatabase) + "-lock" ||
+           name.starts_with("received-");
   }));
   return move(wal::member_directory(data_dir_), wal::member_directory(path_),
-              [](const std::string& name) { return name == "DIVERGED"; });
+              [](const std::string& name) { return name == base::DataPaths::kDiverged; });
 }
 
 // After a crash in between, what is left must not pass for a member that knows its promises.
 base::Result<> SetAside::everything() const {
   ETCDPP_TRY(move(wal::own_directory(data_dir_), wal::own_directory(path_),
-                  [](const std::string& name) { return name == "promises"; }));
+                  [](const std::string& name) { return name == base::DataPaths::kPromises; }));
   ETCDPP_TRY(log());
   ETCDPP_TRY(database());
   ETCDPP_TRY(move(wal::member_directory(data_dir_), wal::member_directory(path_),
-                  [](const std::string& name) { return name == "REFILLING"; }));
+                  [](const std::string& name) { return name == base::DataPaths::kRefilling; }));
   return KnownLoss(env_, data_dir_, wal_dir_).clear();
 }
 

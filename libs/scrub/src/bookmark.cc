@@ -1,10 +1,10 @@
 // The file has the time (8 bytes, little-endian), the segment plus one or 0 (8 bytes), the tree, a zero, and the key.
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/scrub/bookmark.h>
 
 #include <sys/stat.h>
 
 #include <etcdpp/base/bytes.h>
-#include <etcdpp/wal/layout.h>
 
 namespace etcdpp::scrub {
 
@@ -14,13 +14,13 @@ constexpr std::size_t kNumbersSize = 16;
 constexpr std::size_t kLargestBookmark = 1024;
 
 std::string bookmark_path(const std::string& data_dir) {
-  return wal::own_directory(data_dir) + "/scrub";
+  return base::DataPaths(data_dir).scrub_cursor();
 }
 
 /// The first start makes the lock file, and nothing writes to it.
 std::int64_t made_at_milliseconds(const std::string& data_dir) {
   struct stat lock{};
-  if (::stat((wal::own_directory(data_dir) + "/lock").c_str(), &lock) != 0) return 0;
+  if (::stat(base::DataPaths(data_dir).lock().c_str(), &lock) != 0) return 0;
   return std::int64_t{lock.st_mtim.tv_sec} * 1000 + lock.st_mtim.tv_nsec / 1'000'000;
 }
 

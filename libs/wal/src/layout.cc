@@ -1,5 +1,6 @@
 #include <etcdpp/wal/layout.h>
 
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/wal/fence.h>
 
 namespace etcdpp::wal {
@@ -42,10 +43,10 @@ bool take_pair(std::string_view name, std::string_view suffix, std::uint64_t& fi
 
 }  // namespace
 
-std::string member_directory(std::string_view data_dir) { return std::string(data_dir) + "/member"; }
-std::string wal_directory(std::string_view data_dir) { return member_directory(data_dir) + "/wal"; }
-std::string snap_directory(std::string_view data_dir) { return member_directory(data_dir) + "/snap"; }
-std::string own_directory(std::string_view data_dir) { return member_directory(data_dir) + "/etcdpp"; }
+std::string member_directory(std::string_view data_dir) { return base::DataPaths(data_dir).member_dir(); }
+std::string wal_directory(std::string_view data_dir) { return base::DataPaths(data_dir).wal_dir(); }
+std::string snap_directory(std::string_view data_dir) { return base::DataPaths(data_dir).snap_dir(); }
+std::string own_directory(std::string_view data_dir) { return base::DataPaths(data_dir).own_dir(); }
 
 std::string segment_name(SegmentId id) { return hex16(id.sequence) + "-" + hex16(id.index) + ".wal"; }
 
@@ -54,6 +55,8 @@ std::optional<SegmentId> parse_segment_name(std::string_view name) {
   if (name == kFenceName || !take_pair(name, ".wal", id.sequence, id.index)) return {};
   return id;
 }
+
+bool has_segment_suffix(std::string_view name) { return name.ends_with(".wal") && name != kFenceName; }
 
 std::string snapshot_file_name(SnapshotId id) { return hex16(id.term) + "-" + hex16(id.index) + ".snap"; }
 

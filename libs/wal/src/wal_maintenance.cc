@@ -6,6 +6,7 @@
 #include <etcdpp/base/remove_in_pieces.h>
 #include <etcdpp/proto/raft_codec.h>
 #include <etcdpp/wal/fence.h>
+#include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/wal.h>
 
 #include "copy_file.h"
@@ -172,7 +173,7 @@ base::Result<> copy_file(base::Env& env, base::File& from, const std::string& to
 
 bool exists(base::Env& env, const std::string& directory) {
   const auto names = env.list(directory);
-  return names && std::any_of(names->begin(), names->end(), [](const std::string& name) { return name.ends_with(".wal") && name != kFenceName; });
+  return names && std::any_of(names->begin(), names->end(), has_segment_suffix);
 }
 
 base::Result<Metadata> read_metadata(base::Env& env, const std::string& directory) {

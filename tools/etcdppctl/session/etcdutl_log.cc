@@ -5,6 +5,7 @@
 #include <ctime>
 #include <ostream>
 
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/human_bytes.h>
 #include <etcdpp/bolt/sha256.h>
 #include <etcdpp/recovery/errc.h>
@@ -33,7 +34,7 @@ class ConsoleFields {
 std::string restore_fields(const recovery::RestoreOptions& options) {
   return ConsoleFields()
       .text("path", options.snapshot)
-      .text("wal-dir", options.wal_dir.empty() ? wal::wal_directory(options.data_dir) : options.wal_dir)
+      .text("wal-dir", base::DataPaths(options.data_dir, options.wal_dir).wal_dir())
       .text("data-dir", options.data_dir)
       .text("snap-dir", wal::snap_directory(options.data_dir))
       .str();

@@ -1,14 +1,14 @@
 #include <etcdpp/archive/timeline.h>
 
 #include <etcdpp/archive/names.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/temporary.h>
-#include <etcdpp/wal/layout.h>
 
 namespace etcdpp::archive {
 namespace {
 
 std::string timeline_path(const std::string& data_dir) {
-  return wal::member_directory(data_dir) + "/LIFE";
+  return base::DataPaths(data_dir).timeline();
 }
 
 }  // namespace

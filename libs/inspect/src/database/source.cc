@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include <etcdpp/backend/errc.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/error_category.h>
 #include <etcdpp/bolt/errc.h>
 
@@ -83,8 +84,10 @@ void Source::show(base::ProgressBar& progress, const std::string& what) {
 base::Result<std::string> find_database(base::Env& env, const std::string& path) {
   if (!env.exists(path)) return base::errno_error(ENOENT, path);
   if (!env.list(path)) return path;  // it is a file, not a directory
-  for (const char* below : {"/member/etcdpp/data.lmdb", "/etcdpp/data.lmdb", "/data.lmdb", "/member/snap/db", "/snap/db", "/db"})
-    if (env.exists(path + below)) return path + below;
+  const base::DataPaths in_data_dir(path), in_member_dir = base::DataPaths::of_member_dir(path);
+  for (const std::string& file : {in_data_dir.database(), in_member_dir.database(), path + "/" + base::DataPaths::kDatabase,
+                                  in_data_dir.etcd_database(), in_member_dir.etcd_database(), path + "/" + base::DataPaths::kEtcdDatabase})
+    if (env.exists(file)) return file;
   return base::errno_error(ENOENT, path + ": the directory contains no database (member/etcdpp/data.lmdb or member/snap/db)");
 }
 

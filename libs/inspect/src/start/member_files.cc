@@ -5,6 +5,7 @@
 #include <system_error>
 #include <vector>
 
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/inspect/database/source.h>
 #include <etcdpp/inspect/running_member.h>
 #include <etcdpp/wal/layout.h>
@@ -22,9 +23,11 @@ std::string data_dir_of(base::Env& env, const std::string& path) {
   for (const std::filesystem::path& given : {std::filesystem::path(path), std::filesystem::absolute(path, failed)}) {
     std::filesystem::path member = given.lexically_normal();
     if (!is_directory || !member.has_filename()) member = member.parent_path();
-    if (member.filename() == "wal" || member.filename() == "snap" || member.filename() == "etcdpp")
+    if (member.filename() == base::DataPaths::kWal || member.filename() == base::DataPaths::kSnap ||
+        member.filename() == base::DataPaths::kOwn)
       member = member.parent_path();
-    if (member.filename() == "member") return member.has_parent_path() ? member.parent_path().string() : ".";
+    if (member.filename() == base::DataPaths::kMember)
+      return member.has_parent_path() ? member.parent_path().string() : ".";
   }
   return {};
 }
@@ -38,7 +41,7 @@ MemberFiles find_member_files(base::Env& env, const std::string& path, const std
   const std::string own = database::find_database(env, wal::member_directory(data_dir)).value_or("");
   const auto name_of = [](const std::string& file) { return std::filesystem::path(file).filename(); };
   if (!named.empty() && name_of(named) != name_of(own)) return {.database = named};
-  const std::string log = wal_dir.empty() ? wal::wal_directory(data_dir) : wal_dir;
+  const std::string log = base::DataPaths(data_dir, wal_dir).wal_dir();
   return {.data_dir = data_dir, .database = own, .log_directory = wal::exists(env, log) ? log : ""};
 }
 
@@ -46,7 +49,7 @@ bool has_running_member(base::Env& env, const MemberFiles& files) {
   if (!files.database.empty() && held_by_a_process(files.database + "-lock")) return true;
   if (files.log_directory.empty()) return false;
   const auto is_held = [&](const std::string& name) {
-    return name.ends_with(".wal") && held_by_a_process(files.log_directory + "/" + name);
+    return wal::parse_segment_name(name) && held_by_a_process(files.log_directory + "/" + name);
   };
   return std::ranges::any_of(env.list(files.log_directory).value_or(std::vector<std::string>()), is_held);
 }

@@ -8,6 +8,7 @@
 #include <etcdpp/backend/backend.h>
 #include <etcdpp/backend/database_file.h>
 #include <etcdpp/backend/received_database.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/storage_fault.h>
 #include <etcdpp/exchange/import.h>
 #include <etcdpp/inspect/database/files.h>
@@ -76,7 +77,7 @@ std::optional<Objection> object_to_database(base::Env& env, const MemberFiles& f
         About::kPair,
         fmt::format("the log belongs to member {:x} of cluster {:x}, but the database to {:x} of {:x}", owner.node_id,
                     owner.cluster_id, state.member_id.value_or(0), state.cluster_id.value_or(0))};
-  const std::string of_etcd = wal::snap_directory(files.data_dir) + "/db";
+  const std::string of_etcd = base::DataPaths(files.data_dir).etcd_database();
   const raft::Index theirs = database::position_of_file(env, of_etcd).value_or(database::FileState()).consistent_index;
   if (theirs == 0 || theirs == state.consistent_index) return std::nullopt;
   return Objection{About::kPair, fmt::format("there are two databases: {} has entry {}, and {} has entry {}",
@@ -128,7 +129,7 @@ bool start_reads_database(base::Env& env, const std::string& file) {
 bool is_restored_in_place(base::Env& env, const MemberFiles& files) {
   const auto old = repair::read_promises(env, files.data_dir).value_or(std::nullopt);
   if (!old || files.log_directory.empty()) return false;
-  const std::string of_etcd = wal::snap_directory(files.data_dir) + "/db";
+  const std::string of_etcd = base::DataPaths(files.data_dir).etcd_database();
   const std::string file = env.exists(of_etcd) ? of_etcd : files.database;
   const auto state = database::position_of_file(env, file);
   if (!state || state->term != repair::kRestoreTerm) return false;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <etcdpp/base/bytes.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/inspect/log/records.h>
 #include <etcdpp/repair/errc.h>
@@ -67,7 +68,7 @@ class StartJudge {
   repair::KnownLoss known_loss() const { return {env_, files_.data_dir, options_.wal_dir}; }
 
   void tell_state_of_member() {
-    if (env_.exists(wal::member_directory(files_.data_dir) + "/DIVERGED"))
+    if (env_.exists(base::DataPaths(files_.data_dir).diverged()))
       remark("the member has found that its data differ from those of a majority, so it serves no clients");
     verdict_.refilling = repair::is_refilling(env_, files_.data_dir) && !known_loss().promises_are_outdated();
     if (verdict_.refilling)

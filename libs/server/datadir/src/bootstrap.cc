@@ -7,6 +7,7 @@
 
 #include <etcdpp/backend/database_file.h>
 #include <etcdpp/backend/errc.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/config/identity.h>
@@ -57,8 +58,9 @@ base::Result<> check_access(const BootstrapOptions& o) {
     if (!names) continue;  // it does not exist yet
     for (const std::string& name : *names) {
       // A run as root may have left these two. They are replaced, which needs only access to the directory.
-      if (name == "clean-stop" || name == "scrub") continue;
-      if (name.ends_with(".wal") || name == "db" || directory == own) ETCDPP_TRY(o.env.check_access(directory + "/" + name));
+      const std::string path = directory + "/" + name;
+      if (path == o.config.paths().clean_stop() || path == o.config.paths().scrub_cursor()) continue;
+      if (wal::parse_segment_name(name) || name == base::DataPaths::kEtcdDatabase || directory == own) ETCDPP_TRY(o.env.check_access(path));
     }
   }
   return {};
@@ -126,7 +128,7 @@ repair::Promises first_promises(const BootstrapOptions& o, const Bootstrapped& b
 /// Creates the files of a new cluster: an empty log with the ids, and an empty database.
 base::Result<Bootstrapped> begin_new(const BootstrapOptions& o, Bootstrapped boot) {
   ETCDPP_TRY(remove_empty_etcd_database(takeover_options(o)));
-  if (const std::string theirs = o.config.snap_dir() + "/db"; o.env.exists(theirs)) return without_log(o, theirs + " is a database of etcd", theirs);
+  if (const std::string theirs = o.config.paths().etcd_database(); o.env.exists(theirs)) return without_log(o, theirs + " is a database of etcd", theirs);
   // A takeover has kept etcd's database.
   for (const std::string& name : o.env.list(o.config.snap_dir()).value_or(std::vector<std::string>())) {
     const std::string kept = o.config.snap_dir() + "/" + name;

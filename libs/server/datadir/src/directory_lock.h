@@ -4,6 +4,7 @@
 #include <string>
 
 #include <etcdpp/backend/errc.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/env.h>
 #include <etcdpp/wal/layout.h>
 
@@ -13,7 +14,7 @@ namespace etcdpp::server {
 inline base::Result<std::unique_ptr<base::File>> lock_directory(base::Env& env, const std::string& data_dir) {
   const std::string own = wal::own_directory(data_dir);
   ETCDPP_TRY(env.make_directories(own));
-  ETCDPP_ASSIGN(auto file, env.open(own + "/lock", base::OpenMode::kCreate));
+  ETCDPP_ASSIGN(auto file, env.open(base::DataPaths(data_dir).lock(), base::OpenMode::kCreate));
   const base::Result<> locked = file->lock(false);
   if (!locked && locked.error().code == base::EnvErrc::kLocked) return base::Error(backend::Errc::kLocked, own);
   ETCDPP_TRY(locked);

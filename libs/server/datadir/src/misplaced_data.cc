@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <etcdpp/backend/database_file.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/wal/wal.h>
@@ -19,11 +20,11 @@ namespace {
 constexpr std::string_view kRestoringName = "restoring";
 
 bool has_database(base::Env& env, const std::string& data_dir) {
-  return env.exists(data_dir + "/member/snap/db") || env.exists(backend::database_path(data_dir));
+  return env.exists(base::DataPaths(data_dir).etcd_database()) || env.exists(backend::database_path(data_dir));
 }
 
 bool has_member(base::Env& env, const std::string& data_dir) {
-  return has_database(env, data_dir) || wal::exists(env, data_dir + "/member/wal");
+  return has_database(env, data_dir) || wal::exists(env, base::DataPaths(data_dir).wal_dir());
 }
 
 /// The directory above `path`, as it is written. If that is a link, the operator still means this parent.
@@ -39,7 +40,8 @@ base::Error would_be_empty(const std::string& data_dir, const std::string& findi
 }
 
 base::Error found_elsewhere(const std::string& data_dir, const std::string& place) {
-  const std::string give_up = base::ShellCommand("mv").path(place + "/member").path(place + "/member.unused").text();
+  const std::string give_up =
+      base::ShellCommand("mv").path(base::DataPaths(place).member_dir()).path(place + "/member.unused").text();
   return would_be_empty(
       data_dir,
       fmt::format("{} has the data of one. To serve them, set --data-dir (ETCD_DATA_DIR) to that directory, with the "
@@ -71,7 +73,7 @@ base::Result<> check_for_misplaced_data(const config::Config& config, const std:
   }
   for (const std::string& name : env.list(data_dir).value_or(std::vector<std::string>())) {
     std::string below = std::filesystem::path(data_dir) / name;
-    if (name == kRestoringName && env.exists(below + "/member")) {
+    if (name == kRestoringName && env.exists(base::DataPaths(below).member_dir())) {
       return would_be_empty(data_dir, "a restore has not finished in " + below + ". Wait for it, or repeat it");
     }
     places.push_back(std::move(below));
@@ -79,7 +81,8 @@ base::Result<> check_for_misplaced_data(const config::Config& config, const std:
   for (const std::string& place : places) {
     if (has_member(env, place)) return found_elsewhere(data_dir, place);
   }
-  if (env.exists(data_dir + "/snap/db") || env.exists(data_dir + "/etcdpp/data.lmdb")) {
+  const auto as_member_dir = base::DataPaths::of_member_dir(data_dir);
+  if (env.exists(as_member_dir.etcd_database()) || env.exists(as_member_dir.database())) {
     return would_be_empty(data_dir, "it has the files of one. Move its directories into " + config.member_dir());
   }
   return {};

@@ -18,7 +18,7 @@ struct OfflineMember {
 
   /// Errors: there is nothing to take over, or it must not be.
   base::Result<Takeover> examine() {
-    const std::string theirs = config.snap_dir() + "/db";
+    const std::string theirs = config.paths().etcd_database();
     if (!options.env.exists(theirs)) {
       const bool ours = options.env.exists(backend::database_path(config.data_dir));
       return base::Error(Errc::kBadDataDirectory, ours ? config.data_dir + " is a data directory of etcdpp already" : "there is no database of etcd at " + theirs);
@@ -51,7 +51,7 @@ base::Result<TakenOver> try_takeover(const OfflineTakeover& what, const std::fun
   ETCDPP_ASSIGN(const Takeover plan, member.examine());
   if (plan.copied_before) return member.result;
   const auto read = plan.import->copy_to([](backend::Bucket, base::BytesView, base::BytesView) -> base::Result<> { return {}; }, progress);
-  if (!read) return explain_bad_database(member.config.snap_dir() + "/db", read.error());
+  if (!read) return explain_bad_database(member.config.paths().etcd_database(), read.error());
   member.result.rows = plan.import->rows();
   return member.result;
 }

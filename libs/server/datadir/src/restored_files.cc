@@ -37,7 +37,7 @@ base::Result<> keep_old_database(const BootstrapOptions& options) {
 base::Result<bool> adopt_restored_files(const BootstrapOptions& options) {
   base::Env& env = options.env;
   const config::Config& config = options.config;
-  const std::string data_dir = config.effective_data_dir(), etcd_database = config.snap_dir() + "/db";
+  const std::string data_dir = config.effective_data_dir(), etcd_database = config.paths().etcd_database();
   const bool by_etcdutl = env.exists(etcd_database);
   if (!by_etcdutl && !repair::was_restored(env, data_dir)) return false;
   const auto database =

@@ -39,7 +39,7 @@ std::optional<repair::Finding> find_retired_files(const config::Config& config, 
 
 bool may_ask_for_new_id(const config::Config& config, base::Env& env) {
   return config.self_repair == "replace" && !repair::was_restored(env, config.effective_data_dir()) &&
-         !env.exists(config.snap_dir() + "/db") && (config.wal_dir.empty() || env.exists(config.wal_dir));
+         !env.exists(config.paths().etcd_database()) && (config.wal_dir.empty() || env.exists(config.wal_dir));
 }
 
 }  // namespace etcdpp::server

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <system_error>
 
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/wal/layout.h>
 
 namespace etcdpp::server {
@@ -15,7 +16,7 @@ namespace etcdpp::server {
 namespace {
 
 // The file has up to three lines: kRequestBegins and the hash, kRequestTaken, and the kind and text of the answer.
-constexpr const char* kRequestName = "reset-root";
+constexpr const char* kRequestName = base::DataPaths::kResetRoot;
 constexpr std::string_view kRequestBegins = "etcdpp reset-root 1 ";
 constexpr std::string_view kRequestTaken = "taken\n";
 constexpr std::size_t kLongestRequestFile = 4096;
@@ -94,7 +95,7 @@ Descriptor::~Descriptor() {
 }
 
 std::string root_request_path(std::string_view data_dir) {
-  return wal::member_directory(data_dir) + "/" + kRequestName;
+  return base::DataPaths(data_dir).reset_root();
 }
 
 base::Result<RootAnswer> send_root_request(const std::string& data_dir, std::string_view hash,

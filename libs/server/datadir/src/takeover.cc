@@ -234,7 +234,7 @@ std::optional<raft::Term> other_term(const std::vector<raft::Entry>& entries, st
 }
 
 base::Result<> remove_empty_etcd_database(const TakeoverOptions& o) {
-  const std::string path = o.config.snap_dir() + "/db";
+  const std::string path = o.config.paths().etcd_database();
   if (!o.env.exists(path)) return {};
   ETCDPP_ASSIGN(auto file, o.env.open(path, base::OpenMode::kReadOnly));
   ETCDPP_ASSIGN(const std::uint64_t size, file->size());
@@ -253,7 +253,7 @@ base::Result<> remove_empty_etcd_database(const TakeoverOptions& o) {
 }
 
 base::Result<Takeover> examine_takeover(const TakeoverOptions& o, const wal::Metadata& metadata, const backend::Options& database) {
-  const std::string from = o.config.snap_dir() + "/db";
+  const std::string from = o.config.paths().etcd_database();
   Takeover plan;
   if (!o.env.exists(from)) return plan;
   ETCDPP_ASSIGN(plan.lock, lock_log(o, from));
@@ -284,7 +284,7 @@ base::Error explain_bad_database(const std::string& database, const base::Error&
 }
 
 base::Result<> take_over_etcd(const TakeoverOptions& o, const wal::Metadata& metadata, const backend::Options& database) {
-  const std::string from = o.config.snap_dir() + "/db";
+  const std::string from = o.config.paths().etcd_database();
   if (!o.env.exists(from)) return {};
   {
     ETCDPP_ASSIGN(const auto lock, lock_log(o, from));

@@ -5,7 +5,7 @@
 namespace etcdpp::server {
 
 std::string divergence_mark(const config::Config& config) {
-  return config.member_dir() + "/DIVERGED";
+  return config.paths().diverged();
 }
 
 base::Result<> write_divergence_mark(base::Env& env, const config::Config& config) {

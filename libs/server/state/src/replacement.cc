@@ -78,7 +78,7 @@ std::optional<ReplacementWish> decode_wish(std::string_view text) {
 }
 
 std::string wish_path(const config::Config& config) {
-  return config.member_dir() + "/REPLACING";
+  return config.paths().replacing();
 }
 
 std::optional<ReplacementWish> read_wish(base::Env& env, const config::Config& config) {

@@ -3,10 +3,10 @@
 
 #include <etcdpp/backend/database_file.h>
 #include <etcdpp/base/clock.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/human_bytes.h>
 #include <etcdpp/base/progress_bar.h>
 #include <etcdpp/recovery/offline_defragment.h>
-#include <etcdpp/wal/layout.h>
 
 #include "file_commands.h"
 #include "session/etcdutl_log.h"
@@ -22,7 +22,7 @@ namespace {
 Outcome<> run_offline(Session& session) {
   const std::string& data_dir = session.flags.text("data-dir");
   if (data_dir.empty()) return fail(kError, "required flag(s) \"data-dir\" not set\n" + usage_text(session.program, session.found));
-  const std::string own = backend::database_path(data_dir), database = base::posix_env().exists(own) ? own : wal::snap_directory(data_dir) + "/db";
+  const std::string own = backend::database_path(data_dir), database = base::posix_env().exists(own) ? own : base::DataPaths(data_dir).etcd_database();
   const bool as_etcdutl = session.program == kFileProgram;
   if (as_etcdutl && !base::posix_env().exists(database))
     return fail(kError, readable_message("Failed to defragment etcd data[" + data_dir + "] (stat " + database + ": no such file or directory)"));

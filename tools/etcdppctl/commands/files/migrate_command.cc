@@ -5,6 +5,7 @@
 
 #include <etcdpp/backend/database_file.h>
 #include <etcdpp/base/clock.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/logger.h>
 #include <etcdpp/base/progress_bar.h>
 #include <etcdpp/base/shell_command.h>
@@ -108,7 +109,7 @@ Outcome<> from_etcd(Session& session, const std::string& data_dir, base::Progres
   const base::SystemClock clock;
   std::ostream& out = session.io.out;
   std::error_code unknown;  // a missing file is reported below
-  const std::uintmax_t size = std::filesystem::file_size(data_dir + "/member/snap/db", unknown);
+  const std::uintmax_t size = std::filesystem::file_size(base::DataPaths(data_dir).etcd_database(), unknown);
   TakeoverProgress progress(bar, unknown ? 0 : size);
   const server::OfflineTakeover what{.env = base::posix_env(), .clock = clock, .logger = progress, .data_dir = data_dir, .wal_dir = session.flags.text("wal-dir")};
   if (session.flags.boolean("dry-run")) {

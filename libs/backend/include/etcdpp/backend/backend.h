@@ -19,6 +19,7 @@
 #include <etcdpp/backend/errc.h>
 #include <etcdpp/backend/write_buffer.h>
 #include <etcdpp/base/clock.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/guarded.h>
 #include <etcdpp/base/logger.h>
@@ -35,7 +36,7 @@ class Preallocation;
 class RetiredGeneration;
 
 /// The name of a member's database.
-inline constexpr const char* kDatabaseFile = "data.lmdb";
+inline constexpr const char* kDatabaseFile = base::DataPaths::kDatabase;
 
 struct Options {
   /// etcd's --data-dir. The database is member/etcdpp/data.lmdb below it. Missing directories are created.

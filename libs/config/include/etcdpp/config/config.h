@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <etcdpp/base/clock.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/logger.h>
 #include <etcdpp/base/result.h>
 #include <etcdpp/config/duration.h>
@@ -190,9 +191,10 @@ struct Config {
   std::string wal_archive_recipients_file;          ///< more of them, one in each line
 
   std::string effective_data_dir() const { return data_dir.empty() ? name + ".etcd" : data_dir; }
-  std::string member_dir() const { return effective_data_dir() + "/member"; }
-  std::string effective_wal_dir() const { return wal_dir.empty() ? member_dir() + "/wal" : wal_dir; }
-  std::string snap_dir() const { return member_dir() + "/snap"; }
+  base::DataPaths paths() const { return base::DataPaths(effective_data_dir(), wal_dir); }
+  std::string member_dir() const { return paths().member_dir(); }
+  std::string effective_wal_dir() const { return paths().wal_dir(); }
+  std::string snap_dir() const { return paths().snap_dir(); }
   /// The value of initial-cluster, or its default.
   std::string effective_initial_cluster() const;
   /// The parsed initial-cluster. validate() has checked it.

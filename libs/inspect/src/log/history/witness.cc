@@ -4,6 +4,7 @@
 #include <functional>
 
 #include <etcdpp/auth/rows.h>
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/inspect/log/errc.h>
 #include <etcdpp/mvcc/compaction.h>
@@ -39,8 +40,9 @@ base::Result<> each_intact_row(database::Source& source, Bucket bucket, const Vi
 std::optional<std::string> database_beside(base::Env& env, const LogFiles& files) {
   const std::string directory = base::parent_directory(files.files.front());
   for (const std::string& member : {base::parent_directory(directory), directory + "/.."})
-    for (const char* name : {"/etcdpp/data.lmdb", "/snap/db"})
-      if (env.exists(member + name)) return member + name;
+    for (const std::string& file :
+         {base::DataPaths::of_member_dir(member).database(), base::DataPaths::of_member_dir(member).etcd_database()})
+      if (env.exists(file)) return file;
   return {};
 }
 

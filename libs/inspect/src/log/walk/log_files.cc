@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include <etcdpp/base/data_paths.h>
 #include <etcdpp/wal/errc.h>
 
 namespace etcdpp::inspect::log {
@@ -25,11 +26,11 @@ base::Result<LogFiles> in_directory(base::Env& env, const std::string& path, std
   LogFiles log;
   log.name = path;
   log.whole_directory = true;
-  for (const std::string& inner : {wal::wal_directory(path), path + "/wal"}) {
+  for (const std::string& inner : {wal::wal_directory(path), base::DataPaths::of_member_dir(path).wal_dir()}) {
     if (auto listed = env.list(inner)) {
       log.name = inner;
       names = std::move(*listed);
-      const std::string snap = std::string(folder_of(inner)) + "/snap";
+      const std::string snap = base::DataPaths::of_member_dir(folder_of(inner)).snap_dir();
       if (env.list(snap)) log.snap_directory = snap;
       break;
     }

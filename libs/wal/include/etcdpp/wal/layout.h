@@ -10,7 +10,7 @@ namespace etcdpp::wal {
 
 /// The names in a data directory and in an archive. Files that etcd also has keep its names (docs/formats/wal.md, docs/formats/snap.md).
 
-/// `<data-dir>/member`, `…/member/wal`, `…/member/snap` and `…/member/etcdpp`.
+/// `<data-dir>/member`, `…/member/wal`, `…/member/snap` and `…/member/etcdpp`, from base/data_paths.h.
 std::string member_directory(std::string_view data_dir);
 std::string wal_directory(std::string_view data_dir);
 std::string snap_directory(std::string_view data_dir);
@@ -28,6 +28,8 @@ struct SegmentId {
 std::string segment_name(SegmentId id);
 /// Returns nothing for any other name.
 std::optional<SegmentId> parse_segment_name(std::string_view name);
+/// Whether the name ends in ".wal" and is not the fence. As in etcd, even a misnamed segment shows that a WAL exists.
+bool has_segment_suffix(std::string_view name);
 
 /// The name of a snapshot file consists of these two numbers. The term comes first, so that the newest file sorts last.
 struct SnapshotId {
