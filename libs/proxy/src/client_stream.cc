@@ -22,13 +22,14 @@ constexpr std::size_t kResponseHead = 128;
 
 }  // namespace
 
-ClientStream::ClientStream(net::GrpcCall& call, std::shared_ptr<Trunk> trunk) : call_(call), trunk_(std::move(trunk)) {
+ClientStream::ClientStream(net::GrpcCall& call, std::shared_ptr<UpstreamStream> upstream_stream)
+    : call_(call), upstream_stream_(std::move(upstream_stream)) {
   call_.set_on_writable(kAhead / 4, [this] { go_on(); });
 }
 
 ClientStream::~ClientStream() {
-  trunk_->forget(*this);
-  if (creating_) trunk_->remove(*creating_);
+  upstream_stream_->forget(*this);
+  if (creating_) upstream_stream_->remove(*creating_);
   while (!watchers_.empty()) erase(*watchers_.begin()->second);
 }
 
@@ -41,12 +42,12 @@ void ClientStream::on_message(std::string_view message) {
   }
   if (request.has_create_request()) create(std::move(*request.mutable_create_request()));
   if (request.has_cancel_request()) cancel_watcher(request.cancel_request().watch_id());
-  if (request.has_progress_request() && !watchers_.empty()) trunk_->request_progress(*this);
+  if (request.has_progress_request() && !watchers_.empty()) upstream_stream_->request_progress(*this);
 }
 
 void ClientStream::create(pb::WatchCreateRequest request) {
-  const TrunkContext& context = trunk_->context();
-  if (context.stats.watchers >= kMaxWatchers || trunk_->pending_bytes() > kMaxForMember) {
+  const UpstreamStreamContext& context = upstream_stream_->context();
+  if (context.stats.watchers >= kMaxWatchers || upstream_stream_->pending_bytes() > kMaxForMember) {
     return fail({net::StatusCode::kUnavailable, "the proxy has too many watchers, or too many wait for the member"});
   }
   auto watcher = std::make_unique<Watcher>(Watcher{.subscriber = static_cast<Subscriber&>(*this),
@@ -64,9 +65,9 @@ void ClientStream::create(pb::WatchCreateRequest request) {
   watcher->subject = request.SerializeAsString();
   if (const net::Status status = check_size(watcher->subject, context.max_request_bytes); !status.ok())
     return fail(status);
-  if (watcher->subject.size() > kLargestSharedCreation) leave_shared_trunk();
+  if (watcher->subject.size() > kLargestSharedCreation) leave_shared_upstream_stream();
   creating_ = std::move(watcher);
-  trunk_->attach(*creating_);
+  upstream_stream_->attach(*creating_);
   call_.pause_receiving(true);
 }
 
@@ -75,22 +76,22 @@ void ClientStream::cancel_watcher(std::int64_t id) {
   if (found == watchers_.end()) return;
   erase(*found->second);
   pb::WatchResponse response;
-  *response.mutable_header() = trunk_->header();
+  *response.mutable_header() = upstream_stream_->header();
   response.set_canceled(true);
   send(std::move(response), id);
 }
 
 void ClientStream::erase(Watcher& watcher) {
   const std::int64_t id = watcher.id;
-  trunk_->remove(watcher);
-  --trunk_->context().stats.watchers;
+  upstream_stream_->remove(watcher);
+  --upstream_stream_->context().stats.watchers;
   detached_.erase(id);
   watchers_.erase(id);
 }
 
-void ClientStream::leave_shared_trunk() {
-  if (!trunk_->is_shared()) return;
-  const std::shared_ptr<Trunk> shared = std::exchange(trunk_, trunk_->make_private());
+void ClientStream::leave_shared_upstream_stream() {
+  if (!upstream_stream_->is_shared()) return;
+  const std::shared_ptr<UpstreamStream> shared = std::exchange(upstream_stream_, upstream_stream_->make_private());
   shared->forget(*this);
   for (const auto& [id, watcher] : watchers_) {
     shared->remove(*watcher);
@@ -98,7 +99,7 @@ void ClientStream::leave_shared_trunk() {
   }
   if (!creating_) return;
   shared->remove(*creating_);
-  trunk_->attach(*creating_);
+  upstream_stream_->attach(*creating_);
 }
 
 void ClientStream::go_on_soon() {
@@ -109,14 +110,14 @@ void ClientStream::go_on_soon() {
 }
 
 void ClientStream::go_on() {
-  if (evicted_) leave_shared_trunk();
-  if (!crowded()) trunk_->resume();
+  if (evicted_) leave_shared_upstream_stream();
+  if (!crowded()) upstream_stream_->resume();
   if (!crowded() && !detached_.empty()) {
     // In this order, watchers that have stopped at the same event get the same feed.
     std::vector<Watcher*> resuming;
     for (const std::int64_t id : std::exchange(detached_, {})) resuming.push_back(watchers_.at(id).get());
     std::ranges::sort(resuming, {}, [](const Watcher* one) { return std::tie(one->subject, one->next_revision); });
-    for (Watcher* watcher : resuming) trunk_->attach(*watcher);
+    for (Watcher* watcher : resuming) upstream_stream_->attach(*watcher);
   }
   if (!creating_) call_.pause_receiving(false);
 }
@@ -136,7 +137,7 @@ void ClientStream::on_created(Watcher& watcher, pb::WatchResponse response) {
     response.set_cancel_reason("mvcc: duplicate watch ID provided on the WatchStream");
   }
   if (response.canceled()) {
-    trunk_->remove(watcher);
+    upstream_stream_->remove(watcher);
     return send(std::move(response), kNoWatcher);
   }
   if (watcher.id == 0) {
@@ -144,7 +145,7 @@ void ClientStream::on_created(Watcher& watcher, pb::WatchResponse response) {
     watcher.id = next_id_++;
   }
   watchers_.emplace(watcher.id, std::move(owned));
-  ++trunk_->context().stats.watchers;
+  ++upstream_stream_->context().stats.watchers;
   send(std::move(response), watcher.id);
 }
 
@@ -153,7 +154,7 @@ void ClientStream::on_events(const Watcher& watcher, const pb::ResponseHeader& h
   pb::WatchResponse head;
   *head.mutable_header() = header;
   head.set_watch_id(watcher.id);
-  const std::size_t room = trunk_->context().fragment_bytes - kResponseHead;
+  const std::size_t room = upstream_stream_->context().fragment_bytes - kResponseHead;
   while (first < batch.size()) {
     const std::size_t end = watcher.fragment ? batch.fragment_end(first, room) : batch.size();
     head.set_fragment(end < batch.size());
@@ -185,7 +186,7 @@ bool ClientStream::on_progress(const pb::ResponseHeader& header) {
   for (const auto& [id, watcher] : watchers_) {
     // A member does not answer then either.
     if (watcher->start_revision > header.revision() || watcher->feed == nullptr) return true;
-    reached = reached && trunk_->has_reached(*watcher, header.revision());
+    reached = reached && upstream_stream_->has_reached(*watcher, header.revision());
   }
   if (!reached) return false;
   pb::WatchResponse response;

@@ -8,7 +8,7 @@
 
 #include <etcdpp/net/grpc_call.h>
 
-#include "trunk.h"
+#include "upstream_stream.h"
 
 namespace etcdpp::proxy {
 
@@ -22,7 +22,7 @@ class ClientStream final : public net::GrpcStream, private Subscriber {
   static constexpr std::size_t kAhead = 1u << 20;
   static constexpr std::uint64_t kMaxWatchers = 1'000'000;
 
-  ClientStream(net::GrpcCall& call, std::shared_ptr<Trunk> trunk);
+  ClientStream(net::GrpcCall& call, std::shared_ptr<UpstreamStream> upstream_stream);
   ~ClientStream() override;
 
   void on_message(std::string_view message) override;
@@ -32,9 +32,9 @@ class ClientStream final : public net::GrpcStream, private Subscriber {
   void cancel_watcher(std::int64_t id);
   void erase(Watcher& watcher);
   void send(etcdserverpb::WatchResponse response, std::int64_t id);
-  /// Detaches all watchers, which go_on() then attaches to a private trunk.
-  void leave_shared_trunk();
-  /// Goes on outside of the trunk's functions: with the next request, and with detached watchers.
+  /// Detaches all watchers, which go_on() then attaches to a private upstream stream.
+  void leave_shared_upstream_stream();
+  /// Goes on outside of the upstream stream's functions: with the next request, and with detached watchers.
   void go_on_soon();
   void go_on();
 
@@ -50,7 +50,7 @@ class ClientStream final : public net::GrpcStream, private Subscriber {
   void fail(const net::Status& status) override { call_.finish(status); }
 
   net::GrpcCall& call_;
-  std::shared_ptr<Trunk> trunk_;
+  std::shared_ptr<UpstreamStream> upstream_stream_;
   bool evicted_ = false;
   std::unique_ptr<Watcher> creating_;
   std::unordered_map<std::int64_t, std::unique_ptr<Watcher>> watchers_;

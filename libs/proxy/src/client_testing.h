@@ -27,8 +27,8 @@ class CheckingClient final : public net::GrpcCall {
     bool notify = false;
   };
 
-  CheckingClient(net::IoThread& thread, const ModelMember& member, std::shared_ptr<Trunk> trunk)
-      : thread_(thread), member_(member), stream_(std::make_unique<ClientStream>(*this, std::move(trunk))) {}
+  CheckingClient(net::IoThread& thread, const ModelMember& member, std::shared_ptr<UpstreamStream> upstream_stream)
+      : thread_(thread), member_(member), stream_(std::make_unique<ClientStream>(*this, std::move(upstream_stream))) {}
 
   void create(const Watch& watch) {
     if (done() || creating_ || paused_ || watches.size() == kMaxWatches) return;

@@ -42,7 +42,7 @@ Proxy::~Proxy() = default;
 
 void Proxy::add_to(net::GrpcServer& grpc) {
   grpc.bidi_stream(std::string(kWatchPath), [this](net::GrpcCall& call) {
-    return std::make_unique<ClientStream>(call, parts_->watches.trunk_for(authority_of(call)));
+    return std::make_unique<ClientStream>(call, parts_->watches.upstream_stream_for(authority_of(call)));
   });
   if (!parts_->upstream.options.advertise_url.empty()) {
     grpc.unary(std::string(kMemberListPath),

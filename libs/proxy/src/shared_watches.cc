@@ -6,7 +6,7 @@
 namespace etcdpp::proxy {
 
 SharedWatches::SharedWatches(net::IoThread& thread, const KeyNamespace& keys, const Options& options,
-                             TrunkContext::Open open)
+                             UpstreamStreamContext::Open open)
     : context_{.thread = thread,
                .keys = keys,
                .max_request_bytes = options.max_send_bytes,
@@ -16,19 +16,20 @@ SharedWatches::SharedWatches(net::IoThread& thread, const KeyNamespace& keys, co
                .asks_for_fragments = options.client.max_receive_message < kLargestWatchResponse,
                .open = std::move(open)} {}
 
-std::shared_ptr<Trunk> SharedWatches::trunk_for(const net::HttpHeaders& authority) {
+std::shared_ptr<UpstreamStream> SharedWatches::upstream_stream_for(const net::HttpHeaders& authority) {
   if (std::ranges::any_of(authority, [](const auto& header) { return header.first != "hasleader"; })) {
-    return std::make_shared<Trunk>(context_, authority, Trunk::Kind::kPrivate);
+    return std::make_shared<UpstreamStream>(context_, authority, UpstreamStream::Kind::kPrivate);
   }
-  const auto place = trunks_.try_emplace(authority).first;
-  if (auto trunk = place->second.lock()) return trunk;
-  std::shared_ptr<Trunk> trunk(new Trunk(context_, authority, Trunk::Kind::kShared),
-                               [this, place](const Trunk* unused) {
-                                 trunks_.erase(place);
-                                 delete unused;
-                               });
-  place->second = trunk;
-  return trunk;
+  const auto place = upstream_streams_.try_emplace(authority).first;
+  if (auto upstream_stream = place->second.lock()) return upstream_stream;
+  std::shared_ptr<UpstreamStream> upstream_stream(
+      new UpstreamStream(context_, authority, UpstreamStream::Kind::kShared),
+      [this, place](const UpstreamStream* unused) {
+        upstream_streams_.erase(place);
+        delete unused;
+      });
+  place->second = upstream_stream;
+  return upstream_stream;
 }
 
 }  // namespace etcdpp::proxy

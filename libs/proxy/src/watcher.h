@@ -33,25 +33,27 @@ struct Watcher {
   Feed* feed = nullptr;
 };
 
-/// The stream of a client, as a Trunk sees it. Unless it says so, a function must not call the trunk.
+/// The stream of a client, as an UpstreamStream sees it. Unless it says so, a function must not call the upstream
+/// stream.
 class Subscriber {
  public:
-  /// The member's answer to the creation. It may call Trunk::remove(), and must do so if the answer is a refusal.
+  /// The member's answer to the creation. It may call UpstreamStream::remove(), and must do so if the answer is a
+  /// refusal.
   virtual void on_created(Watcher& watcher, etcdserverpb::WatchResponse response) = 0;
   /// The watcher gets the events of `batch` from `first` on.
   virtual void on_events(const Watcher& watcher, const etcdserverpb::ResponseHeader& header, const EventBatch& batch,
                          std::size_t first) = 0;
   /// Passes on a notification of progress.
   virtual void on_notice(const Watcher& watcher, const etcdserverpb::WatchResponse& response) = 0;
-  /// The member has ended the watcher. It must call Trunk::remove().
+  /// The member has ended the watcher. It must call UpstreamStream::remove().
   virtual void on_ended(Watcher& watcher, const etcdserverpb::WatchResponse& response) = 0;
   /// Whether the client has so much to read that it takes no events now.
   virtual bool crowded() const = 0;
-  /// The watcher gets nothing until Trunk::attach() is called.
+  /// The watcher gets nothing until UpstreamStream::attach() is called.
   virtual void on_detached(Watcher& watcher) = 0;
-  /// The shared stream has failed because of one client. The subscriber must go on with Trunk::make_private().
+  /// The shared stream has failed because of one client. The subscriber must go on with UpstreamStream::make_private().
   virtual void on_evicted() = 0;
-  /// The member has answered a request for progress. Returns false if the trunk shall ask again.
+  /// The member has answered a request for progress. Returns false if the upstream stream shall ask again.
   virtual bool on_progress(const etcdserverpb::ResponseHeader& header) = 0;
   /// Ends the client's call.
   virtual void fail(const net::Status& status) = 0;

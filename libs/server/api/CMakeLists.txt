@@ -15,7 +15,7 @@ etcdpp_add_library(api
     src/watch/history_loop.cc src/watch/hub_host.cc src/watch/watch_response.cc src/watch/watch_service.cc
     src/auth/login.cc src/call/gate.cc src/call/gate_callers.cc src/call/keyring.cc src/lease/lease_rights.cc
     src/audit/auditor.cc src/audit/witnessed_call.cc
-    src/concurrency/concurrency_service.cc src/concurrency/contender.cc src/concurrency/errand.cc
+    src/concurrency/concurrency_service.cc src/concurrency/contender.cc src/concurrency/operation.cc
     src/concurrency/observer.cc src/call/detour.cc
     src/call/guard_metrics.cc src/concurrency/withdrawal.cc src/maintenance/repair_service.cc
   DEPS etcdpp::audit etcdpp::base etcdpp::config etcdpp::raft etcdpp::proto etcdpp::backend etcdpp::mvcc etcdpp::exchange

@@ -4,7 +4,7 @@ etcdpp_add_library(peering
     src/peer_endpoints.cc src/peer_metrics.cc src/peer_network.cc src/snapshot_transfers.cc src/state_comparison.cc
     src/origin_guard.cc src/state_watch.cc src/version_endpoint.cc
     src/join/discovery_dns.cc src/join/discovery_registry.cc src/join/joining.cc
-    src/room_news.cc
+    src/disk_space_report.cc
     src/repair_watch.cc src/sound_member.cc
     src/join/new_id.cc src/running_cluster.cc src/replacements.cc src/rollback_guard.cc src/timelines.cc
     src/restore_guard.cc

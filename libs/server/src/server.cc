@@ -334,7 +334,7 @@ base::Result<> Server::Running::open_member(Options& options, bool is_new) {
       .logins = keyring_.get(),
       .reserve_bytes = kReserveBytes,
       .on_room =
-          [this](RoomFacts room) {
+          [this](DiskStatus room) {
             health_.set_room(room.ready());
             if (room.stalled()) watch_->end_streams(base::Error(Errc::kDiskFull));
           },

@@ -31,11 +31,11 @@ Threads::~Threads() { stop(); }
 
 void Threads::start() {
   // The disk may fill up at any moment, so the next segment, and with it the database's reserve, are there before the member serves.
-  member_.room_keeper().step(archiver_ ? archiver_->unarchived_segments() : 0);
+  member_.space_reclaimer().step(archiver_ ? archiver_->unarchived_segments() : 0);
   threads_.emplace_back([this] {
     name_thread("wal-prealloc");
     member_.preallocator().probe(member_.clock());
-    const auto keep_room = [this] { return member_.room_keeper().step(archiver_ ? archiver_->unarchived_segments() : 0); };
+    const auto keep_room = [this] { return member_.space_reclaimer().step(archiver_ ? archiver_->unarchived_segments() : 0); };
     while (member_.preallocator().wait_for(prealloc_stop_.get_token(), keep_room())) {
     }
   });

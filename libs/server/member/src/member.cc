@@ -130,7 +130,7 @@ base::Result<> Member::assemble(Bootstrapped boot) {
   assemble_snapshotter();
   assemble_primary_lessor();
   assemble_tasks(promises);
-  assemble_room();
+  assemble_disk_monitor();
 
   ETCDPP_ASSIGN(const base::Duration retention, config.parsed_auto_compaction_retention());
   if (retention > base::Duration{}) {
@@ -174,7 +174,7 @@ base::Result<> Member::assemble_raft_loop(std::uint64_t applied) {
       .on_following = [this] { tasks_.post([this] { publisher_->publish_attributes(); }); },
       .on_not_leading = [this] { tasks_.post([this] { primary_lessor_->demote(); }); },
       .on_lost_leader_ended = [this] { tasks_.post([this, lost = state_.leader_lost_at.load()] { timeouts_->leader_has_ended(lost); }); },
-      .room_of = [this](raft::NodeId id) { return room_of(id); },
+      .disk_space_of = [this](raft::NodeId id) { return disk_space_of(id); },
       .on_floor_dropped = [this] { tasks_.post([this] { promise_keeper_->floor_dropped(); }); },
   };
   raft_loop_ = std::make_unique<RaftLoop>(std::move(raw), std::move(boot_.raft_storage), kInboxBytes, std::move(raft_ports));
@@ -300,8 +300,8 @@ void Member::assemble_tasks(const repair::Promises& promises) {
   });
 }
 
-void Member::assemble_room() {
-  room_keeper_ = std::make_unique<RoomKeeper>(RoomKeeper::Ports{
+void Member::assemble_disk_monitor() {
+  space_reclaimer_ = std::make_unique<SpaceReclaimer>(SpaceReclaimer::Ports{
       .config = options_.config,
       .env = options_.env,
       .log = *wal_loop_,
@@ -313,39 +313,39 @@ void Member::assemble_room() {
           },
       .purge = [this](std::size_t keep) { return snapshotter_->purge(keep); },
   });
-  room_watch_ = std::make_unique<RoomWatch>(RoomWatch::Ports{
+  disk_monitor_ = std::make_unique<DiskMonitor>(DiskMonitor::Ports{
       .config = options_.config,
       .logger = options_.logger,
       .member = state_,
-      .files = [this] { return room_of_files(); },
+      .files = [this] { return local_disk_state(); },
       .voters =
           [this] {
             std::vector<raft::NodeId> voters = facts()->membership.conf_state().voters;
             const std::size_t count = voters.size();
             std::erase_if(voters, [this](raft::NodeId id) { return id != state_.member_id && !peers().active_since(id); });
-            return RoomWatch::Voters{count, std::move(voters)};
+            return DiskMonitor::Voters{count, std::move(voters)};
           },
-      .tell_others = [this](Room room) { peers().tell_room(room); },
+      .report_to_peers = [this](DiskSpace room) { peers().report_disk_space(room); },
       .hand_over = [this] { cluster().move_leader(raft::kNone, options_.clock.now() + options_.config.election_timeout, [](const base::Result<>&) {}); },
-      .on_change = [this](RoomFacts room) { return options_.on_room ? options_.on_room(room) : void(); },
+      .on_change = [this](DiskStatus room) { return options_.on_room ? options_.on_room(room) : void(); },
   });
 }
 
-FileRoom Member::room_of_files() const {
-  return {.log = std::max(wal_loop_->room(), room_keeper_->log_disk_full() ? Room::kDiskFull : Room::kEnough),
+LocalDiskState Member::local_disk_state() const {
+  return {.wal = std::max(wal_loop_->room(), space_reclaimer_->wal_disk_full() ? DiskSpace::kDiskFull : DiskSpace::kEnough),
           .database = backend()->commit_loop().room_left(),
-          .data_disk_full = room_keeper_->data_disk_full(),
+          .data_disk_full = space_reclaimer_->data_disk_full(),
           .apply_waits = apply_loop_->waits_for_commit(),
           .snapshot_does_not_fit = snapshot_installer_->lacks_room()};
 }
 
-void Member::heard_of_room(raft::NodeId from, Room room) {
-  room_watch_->heard(from, room, options_.clock.now());
-  look_at_room_soon();
+void Member::on_peer_disk_space(raft::NodeId from, DiskSpace room) {
+  disk_monitor_->on_peer_report(from, room, options_.clock.now());
+  update_disk_status_soon();
 }
 
-void Member::look_at_room_soon() {
-  tasks_.post([this] { room_watch_->look(options_.clock.now()); });
+void Member::update_disk_status_soon() {
+  tasks_.post([this] { disk_monitor_->update(options_.clock.now()); });
   options_.wake_core();
 }
 
@@ -359,7 +359,7 @@ std::shared_ptr<AppliedState> Member::use(std::shared_ptr<AppliedState> state) {
             commit_report_.committed(it, commit);
             options_.wake_core();
           },
-      .on_space = [this](bool) { look_at_room_soon(); },
+      .on_space = [this](bool) { update_disk_status_soon(); },
       .on_generation =
           [this](std::uint64_t) {
             apply_loop_->post([](ApplyLoop& loop) { loop.publish_due(); });
@@ -371,7 +371,7 @@ std::shared_ptr<AppliedState> Member::use(std::shared_ptr<AppliedState> state) {
   commits.set_copy_pace(std::move(pace));
   commits.set_reserve({.least_bytes = options_.reserve_bytes,
                        .coming_bytes = [this] { return cluster().coming_bytes(); },
-                       .must_wait = [this] { return room_keeper_->log_goes_first(); }});
+                       .must_wait = [this] { return space_reclaimer_->wal_has_priority(); }});
   it.store.hash_compactions_if([this, &it] { return compaction_needs_hash(it); });
   commit_report_.begin(it);
   lessor_.use(it.lessor);
@@ -485,7 +485,7 @@ bool Member::step_apply(ApplyLoop::Entries entries) {
   if (failure_.failed()) return false;
   const bool did = apply_loop_->step(entries);
   snapshotter_->snapshot_if_due(apply_loop_->applied_index(), apply_loop_->applied_term(), apply_loop_->state().membership);
-  if (did && (!apply_loop_->state().backend.commit_loop().room_left().grows || wal_loop_->room() != Room::kEnough)) look_at_room_soon();
+  if (did && (!apply_loop_->state().backend.commit_loop().room_left().grows || wal_loop_->room() != DiskSpace::kEnough)) update_disk_status_soon();
   return did;
 }
 
@@ -531,7 +531,7 @@ void Member::run_due(base::Instant now) {
   timeouts_->tick(now);
   primary_lessor_->tick(now);
   version_monitor_->tick(now);
-  room_watch_->look(now);
+  disk_monitor_->update(now);
   promise_keeper_->look(facts());
   compact_history();
   const auto database = backend();

@@ -10,7 +10,7 @@
 #include <etcdpp/member/member.h>
 #include <etcdpp/member_tls/ports.h>
 #include <etcdpp/net/clean_path.h>
-#include <etcdpp/peering/room_news.h>
+#include <etcdpp/peering/disk_space_report.h>
 #include <etcdpp/raft/errc.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/transport/errc.h>
@@ -109,7 +109,7 @@ void PeerNetwork::start(Member& member, const KeyHasher& hasher, Events events) 
   state_watch_.emplace(member, *this, io_[0], events_.on_diverged);
   corruption_checks_.emplace(member, *this, io_[0], hasher);
   transport_->serve(http_);
-  add_room_endpoint(http_, member);
+  add_disk_space_endpoint(http_, member);
   running_ = true;
   {
     const std::lock_guard lock(mutex_);
@@ -202,8 +202,8 @@ std::optional<base::Instant> PeerNetwork::active_since(raft::NodeId id) const { 
 base::Duration PeerNetwork::round_trip(raft::NodeId id) const { return transport_ ? transport_->round_trip(id) : base::Duration{}; }
 bool PeerNetwork::lacks_users(raft::NodeId id) const { return transport_ && transport_->lacks_users(id); }
 bool PeerNetwork::may_be_etcd(raft::NodeId id) const { return !transport_ || transport_->form_taken_by(id) != transport::DatabaseForm::kRows; }
-void PeerNetwork::tell_room(Room room) {
-  if (transport_) ask_others(room_news(member_->state().member_id, room), kRoomPatience, [](const PeerAnswers&) {});
+void PeerNetwork::report_disk_space(DiskSpace room) {
+  if (transport_) ask_others(disk_space_report(member_->state().member_id, room), kRoomPatience, [](const PeerAnswers&) {});
 }
 void PeerNetwork::wake_at(base::Instant when) {
   if (alarm_) alarm_->set(when);
@@ -263,7 +263,7 @@ bool PeerNetwork::may_offer_snapshot(raft::NodeId to) {
   const std::lock_guard lock(mutex_);
   std::erase_if(next_offers_, [now](const auto& offer) { return offer.second <= now; });
   if (next_offers_.contains(to)) return false;
-  if (member_->room_of(to) == Room::kNone) next_offers_[to] = now + kOfferPause;
+  if (member_->disk_space_of(to) == DiskSpace::kNone) next_offers_[to] = now + kOfferPause;
   return true;
 }
 
@@ -344,7 +344,7 @@ base::Result<std::unique_ptr<transport::IncomingSnapshot>> PeerNetwork::begin_sn
   if (admits_ && !admits_(message)) return base::Error(transport::Errc::kOverloaded);
   if (rollback_guard_ && !rollback_guard_->is_open()) return base::Error(transport::Errc::kOverloaded);
   ETCDPP_TRY(origin_guard_->admit_snapshot(message.from, message.snapshot->metadata.index));
-  if (member_->wal_loop().room() == Room::kNone) return base::Error(Errc::kDiskFull);
+  if (member_->wal_loop().room() == DiskSpace::kNone) return base::Error(Errc::kDiskFull);
   ETCDPP_ASSIGN(auto received, member_->snapshot_installer().begin(member_->state().cluster_id, message.snapshot->metadata, form));
   return std::make_unique<Arriving>(*member_, std::move(received), std::move(message), most_received_bytes_);
 }

@@ -44,7 +44,7 @@ struct SharingStats {
 /// etcd's gRPC proxy, which is `etcdppd grpc-proxy`. It serves all services of etcd by calling members.
 ///
 /// Each call goes to a member with the token of its client, and nothing is cached. So the cluster judges every request,
-/// and an answer is as fresh as the member's. Only watchers share anything; see libs/proxy/src/trunk.h.
+/// and an answer is as fresh as the member's. Only watchers share anything; see libs/proxy/src/upstream_stream.h.
 ///
 /// Threads: `thread`, which must be the only one of the listeners. Construct and destroy the proxy while that thread is
 /// not running, and stop the listeners before.

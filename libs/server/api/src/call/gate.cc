@@ -59,8 +59,8 @@ void Gate::serve_stream(Method method, net::StreamFactory factory) {
 }
 
 void Gate::enter(const Route& route, net::CallRef call, std::string_view message, unsigned waited) {
-  if (const RoomFacts room = cluster_.state().room;
-      room.stalled() && room.others_have_more && !Detour::spares(route.policy.path))
+  if (const DiskStatus room = cluster_.state().disk;
+      room.stalled() && room.quorum_has_more && !Detour::spares(route.policy.path))
     return call->finish(detour_.answer(route.policy.path, message, !call->metadata("client-api-version").empty(),
                                        call->executor().now()));
   const Need need = route.policy.need;

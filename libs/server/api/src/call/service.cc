@@ -70,9 +70,9 @@ void Service::propose_then(net::CallRef call, const Caller& caller, RequestField
 }
 
 bool Service::disks_take_puts(const Storage& storage) const {
-  const RoomFacts room = cluster_.state().room;
+  const DiskStatus room = cluster_.state().disk;
   if (room.refuses_puts) return false;
-  if (room.own != Room::kDiskFull || room.others_have_more) return true;
+  if (room.own != DiskSpace::kDiskFull || room.quorum_has_more) return true;
   // A burst of puts must not use up the reserves before the first of them is applied.
   const std::uint64_t coming = cluster_.coming_bytes();
   return coming == 0 || std::cmp_less(coming, storage.room_left().above_reserve);

@@ -40,7 +40,7 @@ ConcurrencyService::ConcurrencyService(const Basics& basics, const Cluster& clus
     : Service(basics, cluster, gate),
       client_(server, kLongestLocalAnswer),
       winners_(std::make_unique<Winners>()),
-      errands_(std::make_unique<Errands>(client_, cluster.state(), basics.config.request_timeout())) {}
+      operations_(std::make_unique<Operations>(client_, cluster.state(), basics.config.request_timeout())) {}
 
 ConcurrencyService::~ConcurrencyService() = default;
 
@@ -56,7 +56,7 @@ void ConcurrencyService::add_methods() {
 
 void ConcurrencyService::add_thread(net::IoThread& thread) {
   client_.add_thread(thread);
-  errands_->add_thread(thread);
+  operations_->add_thread(thread);
 }
 
 void ConcurrencyService::lock(net::CallRef call, const Caller& caller, std::string_view message) {
@@ -78,8 +78,8 @@ void ConcurrencyService::contend(net::CallRef call, const Caller& caller, std::s
              [this, caller, wish = std::move(asked)](net::CallRef waiting, std::int64_t granted) mutable {
                wish.lease = granted;
                const std::size_t bytes = wish.name.size() + (wish.proposal ? wish.proposal->size() : 0);
-               errands_->start(
-                   std::make_shared<Contender>(*errands_, std::move(waiting), caller, *winners_, std::move(wish)),
+               operations_->start(
+                   std::make_shared<Contender>(*operations_, std::move(waiting), caller, *winners_, std::move(wish)),
                    bytes);
              });
 }
@@ -156,9 +156,9 @@ void ConcurrencyService::leader(net::CallRef call, const Caller& caller, std::st
 void ConcurrencyService::observe(net::CallRef call, const Caller& caller, std::string_view message) {
   v3electionpb::LeaderRequest request;
   if (!parse_request(request, message, *call)) return;
-  errands_->start(std::make_shared<Observer>(*errands_, std::move(call), caller, request.name(), cluster_.state(),
-                                             basics_.config.election_timeout),
-                  request.name().size());
+  operations_->start(std::make_shared<Observer>(*operations_, std::move(call), caller, request.name(), cluster_.state(),
+                                                basics_.config.election_timeout),
+                     request.name().size());
 }
 
 }  // namespace etcdpp::server

@@ -13,8 +13,8 @@ namespace etcdpp::server {
 
 using proto::LockQueue;
 
-Contender::Contender(Errands& errands, net::CallRef call, const Caller& caller, Winners& winners, Wish wish)
-    : Errand(errands, std::move(call), caller), winners_(winners), wish_(std::move(wish)), queue_(wish_.name) {}
+Contender::Contender(Operations& operations, net::CallRef call, const Caller& caller, Winners& winners, Wish wish)
+    : Operation(operations, std::move(call), caller), winners_(winners), wish_(std::move(wish)), queue_(wish_.name) {}
 
 void Contender::join() {
   const auto on_unheard = [this](const etcdserverpb::TxnResponse& answer) {

@@ -9,7 +9,7 @@
 
 #include <etcdpp/proto/lock_queue.h>
 
-#include "errand.h"
+#include "operation.h"
 
 namespace etcdpp::server {
 
@@ -40,14 +40,14 @@ class Winners {
 /// such a call from undoing what its client has done since:
 /// 3. Once a call has created or claimed its key, it writes no value and creates no key.
 /// 4. An existing key is written only if it is unchanged since the call has read it.
-class Contender final : public Errand {
+class Contender final : public Operation {
  public:
   struct Wish {
     std::string name;
     std::int64_t lease = 0;
     std::optional<std::string> proposal;  ///< only for an election
   };
-  Contender(Errands& errands, net::CallRef call, const Caller& caller, Winners& winners, Wish wish);
+  Contender(Operations& operations, net::CallRef call, const Caller& caller, Winners& winners, Wish wish);
 
  private:
   void begin() override { join(); }

@@ -14,9 +14,12 @@ constexpr std::size_t kMaxUnsentOfObserver = 64 << 10;
 
 }  // namespace
 
-Observer::Observer(Errands& errands, net::CallRef call, const Caller& caller, std::string_view name,
+Observer::Observer(Operations& operations, net::CallRef call, const Caller& caller, std::string_view name,
                    const MemberState& member, base::Duration election_timeout)
-    : Errand(errands, std::move(call), caller), queue_(name), member_(member), election_timeout_(election_timeout) {}
+    : Operation(operations, std::move(call), caller),
+      queue_(name),
+      member_(member),
+      election_timeout_(election_timeout) {}
 
 void Observer::begin() {
   watched_ = call()->ref();

@@ -8,7 +8,7 @@
 #include <etcdpp/proto/lock_queue.h>
 #include <etcdpp/state/member_state.h>
 
-#include "errand.h"
+#include "operation.h"
 
 namespace etcdpp::server {
 
@@ -16,10 +16,10 @@ namespace etcdpp::server {
 ///
 /// Limit: while the client is too far behind, the observer watches nothing. Then it goes on with the leader of that
 /// time.
-class Observer final : public Errand {
+class Observer final : public Operation {
  public:
-  Observer(Errands& errands, net::CallRef call, const Caller& caller, std::string_view name, const MemberState& member,
-           base::Duration election_timeout);
+  Observer(Operations& operations, net::CallRef call, const Caller& caller, std::string_view name,
+           const MemberState& member, base::Duration election_timeout);
 
  private:
   void begin() override;

@@ -6,9 +6,9 @@ namespace etcdpp::server {
 
 using proto::LockQueue;
 
-Withdrawal::Withdrawal(const Errand& contender, LockQueue queue, LockQueue::Place place, std::int64_t written_at,
+Withdrawal::Withdrawal(const Operation& contender, LockQueue queue, LockQueue::Place place, std::int64_t written_at,
                        std::string value)
-    : Errand(After{contender}),
+    : Operation(After{contender}),
       queue_(std::move(queue)),
       place_(std::move(place)),
       unclaimed_until_(written_at),

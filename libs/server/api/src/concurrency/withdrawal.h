@@ -6,7 +6,7 @@
 
 #include <etcdpp/proto/lock_queue.h>
 
-#include "errand.h"
+#include "operation.h"
 
 namespace etcdpp::server {
 
@@ -17,10 +17,10 @@ namespace etcdpp::server {
 /// somebody else has written is deleted only while it waits behind another one, which takes a lock from nobody.
 ///
 /// If it fails, the key ends with its lease.
-class Withdrawal final : public Errand {
+class Withdrawal final : public Operation {
  public:
   /// The contender has written the key at `written_at`, when it had this value.
-  Withdrawal(const Errand& contender, proto::LockQueue queue, proto::LockQueue::Place place, std::int64_t written_at,
+  Withdrawal(const Operation& contender, proto::LockQueue queue, proto::LockQueue::Place place, std::int64_t written_at,
              std::string value);
 
  private:

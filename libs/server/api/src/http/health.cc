@@ -67,9 +67,9 @@ void health(const HealthSources& from, net::HttpExchangePtr exchange) {
   // A probe that would restart the member asks for a local read.
   if (from.cluster.state().refilling && !local) return answer_health(from, *exchange, make_error_code(Errc::kRefilling).message());
   // As with the alarm, a probe that would restart the member can leave this out.
-  const RoomFacts room = from.cluster.state().room;
+  const DiskStatus room = from.cluster.state().disk;
   if ((!room.ready() || room.refuses_puts) && std::ranges::find(excluded, alarm_name(AlarmKind::kNoSpace)) == excluded.end())
-    return answer_health(from, *exchange, room.own == Room::kEnough ? "NOSPACE: the disks of other members are full" : "NOSPACE: the disk of this member is full");
+    return answer_health(from, *exchange, room.own == DiskSpace::kEnough ? "NOSPACE: the disks of other members are full" : "NOSPACE: the disk of this member is full");
   const auto facts = from.cluster.facts();
   for (const Alarm& alarm : facts->alarms.active()) {
     if (std::ranges::find(excluded, alarm_name(alarm.kind)) != excluded.end()) continue;
@@ -105,7 +105,7 @@ std::string failure_of(std::string_view check, const HealthSources& from) {
   if (check == "data_corruption") return from.cluster.facts()->alarms.any(AlarmKind::kCorrupt) ? "alarm activated: CORRUPT" : "";
   if (check == "serializable_read") return read_failure(from);
   if (check == "non_learner") return from.cluster.state().learner.load(std::memory_order_relaxed) ? "not supported for learner" : "";
-  if (check == kDiskSpace) return from.cluster.state().room.load().ready() ? "" : from.cluster.lack_of_room();
+  if (check == kDiskSpace) return from.cluster.state().disk.load().ready() ? "" : from.cluster.disk_problem();
   const base::Duration waiting = base::Duration(from.cluster.state().uncommitted_for.load(std::memory_order_relaxed));
   if (waiting < MemberState::kLateCommit) return {};
   return fmt::format("changes have been waiting for their commit to {} for {}", from.storage.database()->path(), config::go_duration(waiting));

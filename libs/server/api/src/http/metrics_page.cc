@@ -91,7 +91,7 @@ void MetricsPage::collect_server(Families& families) const {
   families.gauge("etcdpp_time_seconds", "The clock of this member, in seconds since 1970.", number(basics_.clock.wall_milliseconds()) / 1000);
   families.gauge("etcdpp_commit_overdue_seconds", "For how long a commit of the database has been due.",
                  std::chrono::duration<double>(base::Duration(state.uncommitted_for.load())).count());
-  const RoomFacts room = state.room;
+  const DiskStatus room = state.disk;
   families.gauge("etcdpp_disk_full", "0 while this member has room; 1 if a disk is full; 2 if only its reserve is left; 3 if it applies nothing.", std::to_underlying(room.own));
   families.gauge("etcdpp_disk_full_refuses_puts", "1 while no majority of the members has room for puts.", room.refuses_puts);
   families.counter("etcdpp_state_mismatches_total", "Comparisons in which the data of the members differed.", number(metrics.state_mismatches.value()));

@@ -114,7 +114,7 @@ void KvService::delete_range(net::CallRef call, const Caller& caller, std::strin
   if (!parse_request(request, message, *call)) return;
   if (const auto checked = check_delete_range_request(request); !checked) return refuse(*call, checked.error());
   if (request.prev_kv() && gate_.expects_to_allow(caller, request) && !answer_fits(*call, request)) return;
-  if (cluster_.state().room.load().refuses_puts && gate_.expects_to_allow(caller, request) && !deletions_fit(*call, request)) return;
+  if (cluster_.state().disk.load().refuses_puts && gate_.expects_to_allow(caller, request) && !deletions_fit(*call, request)) return;
   propose_and_read<etcdserverpb::DeleteRangeResponse>(std::move(call), caller, RequestField::kDeleteRange, message);
 }
 
@@ -134,7 +134,7 @@ void KvService::txn(net::CallRef call, const Caller& caller, std::string_view me
   }
   const bool allowed = gate_.expects_to_allow(caller, request);
   if (allowed && (!answer_fits(*call, request) || !has_space(call, shared_.storage, quota_cost(request)))) return;
-  if (allowed && cluster_.state().room.load().refuses_puts && !deletions_fit(*call, request)) return;
+  if (allowed && cluster_.state().disk.load().refuses_puts && !deletions_fit(*call, request)) return;
   auto memory = memory_for(request, message.size());
   if (!memory) return refuse(*call, base::Error(Errc::kTooManyRequests));
   if (!allowed || !compares_much(*shared_.storage.views().current(), request))
@@ -169,9 +169,9 @@ template <typename Request>
 bool KvService::deletions_fit(net::GrpcCall& call, const Request& request) {
   const backend::RoomLeft left = shared_.storage.room_left();
   // The proposal then fails with its own cause.
-  if (cluster_.state().room.load().stands_still) return true;
+  if (cluster_.state().disk.load().refuses_writes) return true;
   // This member lacks room for its log. Otherwise, a member whose database grows takes the others' reserves to be whole.
-  if (left.grows && cluster_.state().room.load().own >= Room::kReserve) return true;
+  if (left.grows && cluster_.state().disk.load().own >= DiskSpace::kReserve) return true;
   const std::int64_t room = left.reserve + (left.grows ? 0 : left.above_reserve);
   const mvcc::ViewRef view = shared_.storage.views().current();
   // So few fit into the pages that every commit keeps spare.

@@ -96,7 +96,7 @@ void MaintenanceService::status(net::CallRef call, const Caller&, std::string_vi
   response.mutable_downgradeinfo()->set_enabled(downgrade.enabled);
   response.mutable_downgradeinfo()->set_targetversion(downgrade.target);
   if (state.diverged) response.add_errors(make_error_code(Errc::kDiverged).message());
-  if (const std::string lack = cluster_.lack_of_room(); !lack.empty()) response.add_errors("etcdpp: " + lack);
+  if (const std::string lack = cluster_.disk_problem(); !lack.empty()) response.add_errors("etcdpp: " + lack);
   if (!state.has_leader()) response.add_errors(make_error_code(Errc::kNoLeader).message());
   for (const Alarm& alarm : facts->alarms.active())
     response.add_errors(fmt::format("memberID:{} alarm:{}", alarm.member_id,

@@ -50,7 +50,7 @@ void Proposer::propose_conf_change(raft::ConfChange change, Done<ResponseMessage
 
 void Proposer::submit(std::uint64_t id, raft::EntryType type, base::SharedBytes payload, Done<ResponseMessage> done,
                       base::Executor& home, raft::Term only_in_term, Patience patience) {
-  if (const RoomFacts room = member_.room; room.stalled() || room.stands_still)
+  if (const DiskStatus room = member_.disk; room.stalled() || room.refuses_writes)
     return done(base::Error(room.refusal()));
   const base::Instant now = clock_.now();
   const base::Instant kept_until = patience == Patience{} ? base::Instant{} : now + patience;

@@ -37,7 +37,7 @@ RaftLoop::RaftLoop(raft::RawNode raw, std::unique_ptr<raft::MemoryStorage> stora
 
 void RaftLoop::tick() {
   // A member that takes no entries must not campaign.
-  if (!ports_.member.room.load().stalled() || ports_.member.is_leader()) node_.tick();
+  if (!ports_.member.disk.load().stalled() || ports_.member.is_leader()) node_.tick();
   node_.run([this] {
     const base::Instant now = ports_.clock.now();
     const base::Duration silence = now - std::exchange(last_tick_, now);
@@ -47,8 +47,8 @@ void RaftLoop::tick() {
     if (node_.raw().soft_state().role != raft::Role::kLeader) return;
     const raft::Status status = node_.raw().status();
     if (status.progress.size() > 1) note_late_heartbeats(silence, status.progress.size() - 1);
-    // RoomWatch knows whether another member would do better.
-    if (ports_.member.room.load().own >= Room::kReserve) return;
+    // DiskMonitor knows whether another member would do better.
+    if (ports_.member.disk.load().own >= DiskSpace::kReserve) return;
     const base::Duration uncommitted(ports_.member.uncommitted_for.load(std::memory_order_relaxed));
     const bool waits = uncommitted > (apply_->waits_for_commit() ? base::Duration::zero() : MemberState::kLateCommit);
     const auto successor = standstill_.look(now, status, waits);
@@ -78,7 +78,7 @@ bool RaftLoop::propose(std::uint64_t id, raft::EntryType type, base::SharedBytes
 
 bool RaftLoop::step() {
   // Reads could wait for entries that this member does not apply.
-  if (const RoomFacts room = ports_.member.room; room.stalled())
+  if (const DiskStatus room = ports_.member.disk; room.stalled())
     ports_.read_indexer.fail_all(base::Error(room.refusal()), answers_);
   bool did = ports_.read_indexer.step(answers_);
   did |= node_.step();
@@ -196,7 +196,7 @@ void RaftLoop::message_refused(raft::NodeId from, raft::MessageType type, const 
 bool RaftLoop::admits(const raft::Message& message) {
   using enum raft::MessageType;
   const bool needs_disk = message.type == kApp || message.type == kProp || message.type == kVote || message.type == kPreVote || message.type == kTimeoutNow;
-  if (needs_disk && ports_.member.room.load().stalled()) return false;
+  if (needs_disk && ports_.member.disk.load().stalled()) return false;
   if (message.type == kApp && message.term >= node_.raw().term()) {
     if (const auto found = find_contradiction(message, *storage_, std::max<raft::Index>(node_.raw().applied(), ports_.member.committed))) {
       ports_.failure.report("the log of this member contradicts the leader's",
@@ -271,7 +271,7 @@ void RaftLoop::move_leader(raft::NodeId to, base::Instant deadline, Done<void> d
     const raft::ProgressStatus* successor = nullptr;
     // Raft clears recent_active once per election timeout, so a member without it may be well.
     const auto rank = [&](const raft::ProgressStatus& member) {
-      const int room = member.match >= status.committed ? -std::to_underlying(ports_.room_of(member.id)) : -std::to_underlying(Room::kReserve);
+      const int room = member.match >= status.committed ? -std::to_underlying(ports_.disk_space_of(member.id)) : -std::to_underlying(DiskSpace::kReserve);
       return std::tuple(room, member.recent_active, member.match);
     };
     for (const raft::ProgressStatus& member : status.progress) {

@@ -108,10 +108,10 @@ base::Result<> WalLoop::write_marker(Release& release) {
   return {};
 }
 
-Room WalLoop::room() const {
-  if (lacks_room_.load(std::memory_order_relaxed)) return Room::kNone;
+DiskSpace WalLoop::room() const {
+  if (lacks_room_.load(std::memory_order_relaxed)) return DiskSpace::kNone;
   const wal::Preallocator& next_segment = log_->preallocator();
-  return next_segment.lacks_space() && log_->room_in_segment() < next_segment.segment_size() / 4 ? Room::kReserve : Room::kEnough;
+  return next_segment.lacks_space() && log_->room_in_segment() < next_segment.segment_size() / 4 ? DiskSpace::kReserve : DiskSpace::kEnough;
 }
 
 // Later syncs do not move the time, so a busy member sets its alarm, and writes a seal alone, only once per kSealDelay.

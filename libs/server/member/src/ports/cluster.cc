@@ -5,7 +5,7 @@
 #include <etcdpp/member/loops/peers.h>
 #include <etcdpp/member/loops/raft_loop.h>
 #include <etcdpp/member/loops/task_loop.h>
-#include <etcdpp/member/room/room_watch.h>
+#include <etcdpp/member/disk/disk_monitor.h>
 #include <etcdpp/state/apply/apply_loop.h>
 
 #include <etcdserverpb/rpc.pb.h>
@@ -21,7 +21,7 @@ std::optional<std::uint64_t> Cluster::peer_without_users() const {
   return std::nullopt;
 }
 
-std::string Cluster::lack_of_room() const { return parts_.room.explanation(); }
+std::string Cluster::disk_problem() const { return parts_.disk_monitor.explanation(); }
 
 std::uint64_t Cluster::coming_bytes() const { return parts_.proposer.pending_bytes() * facts()->membership.members().size(); }
 

@@ -22,8 +22,8 @@
 #include <etcdpp/member/ports/cluster.h>
 #include <etcdpp/member/ports/lessors.h>
 #include <etcdpp/member/ports/storage.h>
-#include <etcdpp/member/room/room_keeper.h>
-#include <etcdpp/member/room/room_watch.h>
+#include <etcdpp/member/disk/space_reclaimer.h>
+#include <etcdpp/member/disk/disk_monitor.h>
 #include <etcdpp/member/snapshot/outgoing_snapshot.h>
 #include <etcdpp/member/snapshot/snapshot_installer.h>
 #include <etcdpp/member/tasks/commit_watch.h>
@@ -89,10 +89,10 @@ class Member final {
     bool threads = false;
     /// Hears of logins, and of all that ends them. It may be null, and must outlive the member.
     auth::Logins* logins = nullptr;
-    /// See backend::Reserve::least_bytes. Unless it is 0, the owner must step room_keeper().
+    /// See backend::Reserve::least_bytes. Unless it is 0, the owner must step space_reclaimer().
     std::uint64_t reserve_bytes = 0;
     /// Called in the task loop when MemberState::room has changed.
-    std::function<void(RoomFacts)> on_room{};
+    std::function<void(DiskStatus)> on_room{};
     /// From which sizes on the member works as for a large database. The simulator sets them to 0.
     struct Large {
       /// With so many keys or bytes of rows, a compaction reads only the rows that it deletes, unless its hash is needed.
@@ -122,8 +122,8 @@ class Member final {
   void renew_lease_for_peer(lease::LeaseId id, Done<std::int64_t> done);
   void time_to_live_for_peer(const etcdserverpb::LeaseTimeToLiveRequest& request, Done<etcdserverpb::LeaseTimeToLiveResponse> done);
   /// Another member tells how much room it has. Threads: any.
-  void heard_of_room(raft::NodeId from, Room room);
-  Room room_of(raft::NodeId other) const { return room_watch_->room_of(other); }
+  void on_peer_disk_space(raft::NodeId from, DiskSpace room);
+  DiskSpace disk_space_of(raft::NodeId other) const { return disk_monitor_->disk_space_of(other); }
   /// Takes the snapshots that the leader sends when this member is too far behind. Threads: see there.
   SnapshotInstaller& snapshot_installer() { return *snapshot_installer_; }
   /// Begins a snapshot for another member, for which raft has asked Peers with a MsgSnap. `begun` runs in the commit loop,
@@ -145,14 +145,14 @@ class Member final {
   ApplyLoop& apply_loop() { return *apply_loop_; }
   Committer& committer() { return committer_; }
   wal::Preallocator& preallocator() { return wal_loop_->log().preallocator(); }
-  RoomKeeper& room_keeper() { return *room_keeper_; }
+  SpaceReclaimer& space_reclaimer() { return *space_reclaimer_; }
   /// Deletes the segments and snapshot files that are no longer needed, except the newest `segments`. This is called every 30 s.
   void purge(std::size_t segments);
   void purge() { purge(options_.config.max_wals); }
 
   /// What services get. None of them knows the member itself.
   Basics basics() { return {options_.config, options_.clock, options_.logger, *metrics_, failure_}; }
-  Cluster cluster() { return Cluster({state_, *proposer_, *read_indexer_, *raft_loop_, *apply_loop_, tasks_, options_.wake_core, peers(), *room_watch_}); }
+  Cluster cluster() { return Cluster({state_, *proposer_, *read_indexer_, *raft_loop_, *apply_loop_, tasks_, options_.wake_core, peers(), *disk_monitor_}); }
   Storage storage() { return Storage({views_, *event_log_, comparisons_, quota_, present_, *apply_loop_, *wal_loop_, options_.wake_core}); }
   Lessors lessors() { return Lessors({tasks_, *primary_lessor_, lessor_, peers(), options_.wake_core}); }
 
@@ -191,9 +191,9 @@ class Member final {
   void assemble_snapshotter();
   void assemble_primary_lessor();
   void assemble_tasks(const repair::Promises& promises);
-  void assemble_room();
-  FileRoom room_of_files() const;
-  void look_at_room_soon();
+  void assemble_disk_monitor();
+  LocalDiskState local_disk_state() const;
+  void update_disk_status_soon();
   void led_first_entry(std::uint64_t term);
   /// What is due at a tick. `now` is the time of the tick.
   void run_due(base::Instant now);
@@ -235,8 +235,8 @@ class Member final {
   std::unique_ptr<SnapshotInstaller> snapshot_installer_;
   CommitReport commit_report_;
   std::unique_ptr<Snapshotter> snapshotter_;
-  std::unique_ptr<RoomKeeper> room_keeper_;
-  std::unique_ptr<RoomWatch> room_watch_;
+  std::unique_ptr<SpaceReclaimer> space_reclaimer_;
+  std::unique_ptr<DiskMonitor> disk_monitor_;
 
   std::atomic<std::int64_t> last_turn_{0};  // in nanoseconds of the clock; the task loop writes it
 

@@ -106,7 +106,7 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   base::Duration round_trip(raft::NodeId id) const override;
   bool lacks_users(raft::NodeId id) const override;
   bool may_be_etcd(raft::NodeId id) const override;
-  void tell_room(Room room) override;
+  void report_disk_space(DiskSpace room) override;
   void wake_at(base::Instant when) override;
 
  private:

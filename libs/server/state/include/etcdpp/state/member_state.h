@@ -8,7 +8,7 @@
 
 #include <etcdpp/base/clock.h>
 #include <etcdpp/raft/types.h>
-#include <etcdpp/state/room.h>
+#include <etcdpp/state/disk_space.h>
 
 namespace etcdpp::server {
 
@@ -63,8 +63,8 @@ struct MemberState {
     raft::Term floor_term = 0;
   } repairs{};
 
-  /// Whether disks are full, and what follows from it. RoomWatch writes it.
-  std::atomic<RoomFacts> room{};
+  /// Whether disks are full, and what follows from it. DiskMonitor writes it.
+  std::atomic<DiskStatus> disk{};
 
   bool is_leader() const { return leader.load(std::memory_order_relaxed) == member_id; }
   bool has_leader() const { return leader.load(std::memory_order_relaxed) != raft::kNone; }

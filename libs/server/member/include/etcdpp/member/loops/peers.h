@@ -9,7 +9,7 @@
 #include <etcdpp/raft/types.h>
 #include <etcdpp/state/cluster_version.h>
 #include <etcdpp/state/membership.h>
-#include <etcdpp/state/room.h>
+#include <etcdpp/state/disk_space.h>
 #include <etcdpp/state/waiters.h>
 
 #include <etcdserverpb/rpc.pb.h>
@@ -49,8 +49,8 @@ class Peers {
   virtual bool lacks_users(raft::NodeId) const { return false; }
   /// Whether the other member is etcd, or has not been heard of since this one started.
   virtual bool may_be_etcd(raft::NodeId) const { return false; }
-  /// Tells all other members how much room this one has (Member::heard_of_room). The message may be lost.
-  virtual void tell_room(Room) {}
+  /// Tells all other members how much room this one has (Member::on_peer_disk_space). The message may be lost.
+  virtual void report_disk_space(DiskSpace) {}
   /// Steps the raft loop at this time, which replaces that of the call before. The default leaves it to the next tick.
   virtual void wake_at(base::Instant) {}
 };

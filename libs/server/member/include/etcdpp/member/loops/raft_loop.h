@@ -46,7 +46,7 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
     /// Called when the process of the leader that this member has lost last has ended.
     std::function<void()> on_lost_leader_ended;
     /// What another member has told about its room.
-    std::function<Room(raft::NodeId)> room_of;
+    std::function<DiskSpace(raft::NodeId)> disk_space_of;
     /// Called once when raft has dropped the floor with which it began.
     std::function<void()> on_floor_dropped;
   };

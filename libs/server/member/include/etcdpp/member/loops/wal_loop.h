@@ -14,7 +14,7 @@
 #include <etcdpp/base/result.h>
 #include <etcdpp/raft/types.h>
 #include <etcdpp/repair/promises.h>
-#include <etcdpp/state/room.h>
+#include <etcdpp/state/disk_space.h>
 #include <etcdpp/wal/wal.h>
 
 namespace etcdpp::server {
@@ -79,7 +79,7 @@ class WalLoop {
 
   /// kNone while messages wait for room on the disk, and kReserve in the last quarter of a segment that has no successor.
   /// Threads: any.
-  Room room() const;
+  DiskSpace room() const;
   /// Ends idle() if messages wait for room. Call it now and then. Threads: any.
   void try_again() {
     if (lacks_room_.load(std::memory_order_relaxed)) awaited_ = true;

@@ -17,7 +17,7 @@ namespace etcdpp::server {
 class ApplyLoop;
 class Peers;
 class RaftLoop;
-class RoomWatch;
+class DiskMonitor;
 class TaskLoop;
 
 /// The cluster, as the services of one member see it: whom it consists of, who leads, and how to get its consent to a
@@ -35,7 +35,7 @@ class Cluster {
     TaskLoop& tasks;
     const std::function<void()>& wake_core;
     const Peers& peers;
-    const RoomWatch& room;
+    const DiskMonitor& disk_monitor;
   };
   explicit Cluster(const Parts& parts) : parts_(parts) {}
 
@@ -46,7 +46,7 @@ class Cluster {
   /// The id of a member that is known to stop at a change of users or roles, because it is an older etcdpp.
   std::optional<std::uint64_t> peer_without_users() const;
   /// What is wrong with the room on the disks, and what to do. It is empty if all is well.
-  std::string lack_of_room() const;
+  std::string disk_problem() const;
   /// About how many bytes are proposed and not applied yet, if the other members have clients like this one.
   std::uint64_t coming_bytes() const;
   /// What raft knows, for the operator. `reply` runs in the thread of the raft loop.

@@ -1,4 +1,4 @@
-#include "trunk.h"
+#include "upstream_stream.h"
 
 #include <algorithm>
 #include <array>
@@ -14,21 +14,21 @@ namespace etcdpp::proxy {
 namespace {
 
 /// The proxy between a model of a member and checking clients.
-struct TrunkWorld {
-  explicit TrunkWorld(std::uint64_t seed, bool fragments = false)
+struct UpstreamStreamWorld {
+  explicit UpstreamStreamWorld(std::uint64_t seed, bool fragments = false)
       : random(seed),
         watches(thread, keys, {.client = {.max_receive_message = fragments ? 1000 : kLargestWatchResponse}},
                 [this](const net::HttpHeaders&, net::GrpcClientHandler& handler) {
                   return std::make_unique<ModelStream>(member, handler);
                 }) {}
-  TrunkWorld(const TrunkWorld&) = delete;
-  TrunkWorld& operator=(const TrunkWorld&) = delete;
-  ~TrunkWorld() {
+  UpstreamStreamWorld(const UpstreamStreamWorld&) = delete;
+  UpstreamStreamWorld& operator=(const UpstreamStreamWorld&) = delete;
+  ~UpstreamStreamWorld() {
     for (CheckingClient& client : clients) client.leave();
     thread.step({});
   }
 
-  CheckingClient& add_client() { return clients.emplace_back(thread, member, watches.trunk_for(authority)); }
+  CheckingClient& add_client() { return clients.emplace_back(thread, member, watches.upstream_stream_for(authority)); }
   CheckingClient& add_client(const std::string& key, std::int64_t start) {
     CheckingClient& client = add_client();
     client.create({key, start});
@@ -179,11 +179,12 @@ struct TrunkWorld {
 constexpr std::uint64_t kSeeds = 120;
 constexpr int kMoves = 1500;
 
-TEST_CASE("trunk: restarts and compactions of what was delivered end no watcher, and each gets its events once") {
+TEST_CASE(
+    "upstream stream: restarts and compactions of what was delivered end no watcher, and each gets its events once") {
   int events = 0;
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     CAPTURE(seed);
-    TrunkWorld world(seed, seed % 2 == 0);
+    UpstreamStreamWorld world(seed, seed % 2 == 0);
     world.member.hasty = seed % 3 == 0;
     if (seed % 5 == 0) world.authority = {{"token", "t"}};
     for (int i = 0; i < kMoves; ++i) {
@@ -199,11 +200,12 @@ TEST_CASE("trunk: restarts and compactions of what was delivered end no watcher,
   CHECK(events > 10'000);
 }
 
-TEST_CASE("trunk: after any compaction, a watcher either gets all its events or is told that it is compacted") {
+TEST_CASE(
+    "upstream stream: after any compaction, a watcher either gets all its events or is told that it is compacted") {
   int compacted = 0;
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     CAPTURE(seed);
-    TrunkWorld world(seed, seed % 2 == 0);
+    UpstreamStreamWorld world(seed, seed % 2 == 0);
     if (seed % 3 == 0) world.authority = {{"token", "t"}};
     for (int i = 0; i < kMoves; ++i) {
       world.move();
@@ -216,10 +218,10 @@ TEST_CASE("trunk: after any compaction, a watcher either gets all its events or 
   CHECK(compacted > 100);
 }
 
-TEST_CASE("trunk: watchers outlive their token, however slow their clients are") {
+TEST_CASE("upstream stream: watchers outlive their token, however slow their clients are") {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     CAPTURE(seed);
-    TrunkWorld world(seed, seed % 2 == 0);
+    UpstreamStreamWorld world(seed, seed % 2 == 0);
     world.authority = {{seed % 3 == 0 ? "token" : "authorization", "t"}};
     for (int i = 0; i < kMoves; ++i) {
       world.member.tokens_expired = i > kMoves / 2;
@@ -230,10 +232,10 @@ TEST_CASE("trunk: watchers outlive their token, however slow their clients are")
   }
 }
 
-TEST_CASE("trunk: a message that is too large for the shared stream ends only the call that it belongs to") {
+TEST_CASE("upstream stream: a message that is too large for the shared stream ends only the call that it belongs to") {
   for (std::uint64_t seed = 1; seed <= kSeeds / 4; ++seed) {
     CAPTURE(seed);
-    TrunkWorld world(seed);
+    UpstreamStreamWorld world(seed);
     for (int i = 0; i < kMoves; ++i) {
       if (i == kMoves / 2) world.end_streams(net::StatusCode::kResourceExhausted);
       world.move();
@@ -241,7 +243,7 @@ TEST_CASE("trunk: a message that is too large for the shared stream ends only th
     world.check_the_end();
     world.check_that_nothing_has_ended();
   }
-  TrunkWorld world(1);
+  UpstreamStreamWorld world(1);
   const CheckingClient &one = world.add_client("a", 0), &other = world.add_client("b", 0);
   world.settle();
   world.end_streams(net::StatusCode::kResourceExhausted);
@@ -251,8 +253,8 @@ TEST_CASE("trunk: a message that is too large for the shared stream ends only th
   CHECK(one.done() != other.done());
 }
 
-TEST_CASE("trunk: a client whose watcher the next member refuses is told to open a new stream") {
-  TrunkWorld world(1);
+TEST_CASE("upstream stream: a client whose watcher the next member refuses is told to open a new stream") {
+  UpstreamStreamWorld world(1);
   world.authority = {{"token", "t"}};
   const CheckingClient& client = world.add_client("a", 0);
   world.settle();
@@ -262,8 +264,9 @@ TEST_CASE("trunk: a client whose watcher the next member refuses is told to open
   CHECK(client.status.value_or(net::Status()).code == net::StatusCode::kUnavailable);
 }
 
-TEST_CASE("trunk: a quiet watcher from the past gets ahead, however many requests for progress were dropped") {
-  TrunkWorld world(1);
+TEST_CASE(
+    "upstream stream: a quiet watcher from the past gets ahead, however many requests for progress were dropped") {
+  UpstreamStreamWorld world(1);
   world.member.history.resize(10);
   world.add_client("a", 2);
   ModelStream& stream = *world.member.streams[0];
@@ -279,8 +282,8 @@ TEST_CASE("trunk: a quiet watcher from the past gets ahead, however many request
   world.check_that_nothing_has_ended();
 }
 
-TEST_CASE("trunk: a watcher in the future is shared, and keeps no other client from its progress") {
-  TrunkWorld world(1);
+TEST_CASE("upstream stream: a watcher in the future is shared, and keeps no other client from its progress") {
+  UpstreamStreamWorld world(1);
   world.add_client("a", 1000);
   world.add_client("a", 2);
   CheckingClient& asking = world.add_client("b", 0);
@@ -291,8 +294,9 @@ TEST_CASE("trunk: a watcher in the future is shared, and keeps no other client f
   CHECK(asking.progress == 1);
 }
 
-TEST_CASE("trunk: an answer about progress that a creation has overtaken does not count for the new watcher") {
-  TrunkWorld world(1);
+TEST_CASE(
+    "upstream stream: an answer about progress that a creation has overtaken does not count for the new watcher") {
+  UpstreamStreamWorld world(1);
   world.member.history.push_back({"a", 1});
   CheckingClient& asking = world.add_client("b", 0);
   world.settle();

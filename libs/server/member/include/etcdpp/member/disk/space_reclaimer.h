@@ -17,7 +17,7 @@ namespace etcdpp::server {
 /// need, also those that --max-wals would keep. A log thus goes on for ever within the room of two segments.
 ///
 /// Threads: step() in the thread `wal-prealloc`, everything else in any.
-class RoomKeeper {
+class SpaceReclaimer {
  public:
   struct Ports {
     const config::Config& config;
@@ -29,7 +29,7 @@ class RoomKeeper {
     /// Deletes the released segments except the newest `keep`, and returns how many it has deleted.
     std::function<std::size_t(std::size_t keep)> purge;
   };
-  explicit RoomKeeper(Ports ports) : ports_(std::move(ports)) {}
+  explicit SpaceReclaimer(Ports ports) : ports_(std::move(ports)) {}
 
   /// `unarchived` is the number of complete segments that --wal-archive has not copied yet. They stay as long as the
   /// log has more than its reserve. Returns the time until the next step.
@@ -37,8 +37,8 @@ class RoomKeeper {
 
   /// Whether the database must leave the free space to the log for a moment. A log without room for its next segment
   /// would come to an end, whatever the database frees within its file.
-  bool log_goes_first() const { return log_goes_first_.load(); }
-  bool log_disk_full() const { return log_disk_full_.load(std::memory_order_relaxed); }
+  bool wal_has_priority() const { return wal_has_priority_.load(); }
+  bool wal_disk_full() const { return wal_disk_full_.load(std::memory_order_relaxed); }
   bool data_disk_full() const { return data_disk_full_.load(std::memory_order_relaxed); }
 
  private:
@@ -47,8 +47,8 @@ class RoomKeeper {
   std::uint64_t free_space(const std::string& directory) const;
 
   const Ports ports_;
-  std::atomic<bool> log_goes_first_{true};
-  std::atomic<bool> log_disk_full_{false};
+  std::atomic<bool> wal_has_priority_{true};
+  std::atomic<bool> wal_disk_full_{false};
   std::atomic<bool> data_disk_full_{false};
 };
 

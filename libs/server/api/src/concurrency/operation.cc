@@ -1,4 +1,4 @@
-#include "errand.h"
+#include "operation.h"
 
 #include <chrono>
 #include <string>
@@ -13,9 +13,9 @@
 namespace etcdpp::server {
 namespace {
 
-constexpr base::Duration kErrandPause = std::chrono::milliseconds(100);
-constexpr base::Duration kErrandPatience = std::chrono::minutes(1);
-/// An errand has its name in the bounds of its queue, in a transaction and in its watches.
+constexpr base::Duration kOperationPause = std::chrono::milliseconds(100);
+constexpr base::Duration kOperationPatience = std::chrono::minutes(1);
+/// An operation has its name in the bounds of its queue, in a transaction and in its watches.
 constexpr std::size_t kCopiesOfRequest = 16;
 
 }  // namespace
@@ -24,24 +24,24 @@ void refuse_as_unknown(net::GrpcCall& call, const base::Error& error) {
   call.finish(net::StatusCode::kUnknown, status_of(error).message);
 }
 
-Errand::Errand(Errands& errands, net::CallRef call, const Caller& caller)
-    : errands_(errands),
-      thread_(*errands.threads_.at(&call->executor())),
+Operation::Operation(Operations& operations, net::CallRef call, const Caller& caller)
+    : operations_(operations),
+      thread_(*operations.threads_.at(&call->executor())),
       origin_(Origin::of(*call, caller)),
       call_(std::move(call)) {}
 
-Errand::Errand(After after)
-    : errands_(after.parent.errands_),
+Operation::Operation(After after)
+    : operations_(after.parent.operations_),
       thread_(after.parent.thread_),
       origin_(after.parent.origin_),
       share_(after.parent.share_) {}
 
-void Errand::launch(const std::shared_ptr<Errand>& successor) {
-  errands_.add(successor);
+void Operation::launch(const std::shared_ptr<Operation>& successor) {
+  operations_.add(successor);
   successor->begin();
 }
 
-void Errand::send(etcdserverpb::TxnRequest request, Done<etcdserverpb::TxnResponse> then, Unheard unheard) {
+void Operation::send(etcdserverpb::TxnRequest request, Done<etcdserverpb::TxnResponse> then, Unheard unheard) {
   cancel();
   request_ = std::move(request);
   then_ = std::move(then);
@@ -50,20 +50,20 @@ void Errand::send(etcdserverpb::TxnRequest request, Done<etcdserverpb::TxnRespon
   attempt();
 }
 
-void Errand::attempt() {
-  origin_.patience = unheard_ ? kErrandPatience : base::Duration{};
+void Operation::attempt() {
+  origin_.patience = unheard_ ? kOperationPatience : base::Duration{};
   if (unheard_) {
     ++awaited_;
-    term_of_attempt_ = errands_.member_.term;
+    term_of_attempt_ = operations_.member_.term;
     after_pause([this] { check_attempt(); });
   }
-  errands_.client_.txn(origin_, request_, thread_,
-                       [weak = weak_from_this(), transaction = concluded_, unheard = unheard_](Answer answer) {
-                         if (const auto self = weak.lock()) self->on_answer(transaction, std::move(answer), unheard);
-                       });
+  operations_.client_.txn(origin_, request_, thread_,
+                          [weak = weak_from_this(), transaction = concluded_, unheard = unheard_](Answer answer) {
+                            if (const auto self = weak.lock()) self->on_answer(transaction, std::move(answer), unheard);
+                          });
 }
 
-void Errand::on_answer(std::uint64_t transaction, Answer answer, const Unheard& unheard) {
+void Operation::on_answer(std::uint64_t transaction, Answer answer, const Unheard& unheard) {
   if (unheard) --awaited_;
   // The token has been accepted. It may expire while the call waits.
   if (answer) origin_.caller = origin_.caller.lasting();
@@ -77,24 +77,24 @@ void Errand::on_answer(std::uint64_t transaction, Answer answer, const Unheard& 
   }
 }
 
-void Errand::check_attempt() {
+void Operation::check_attempt() {
   if (!has_time()) return conclude(base::Error(Errc::kTimeout));
-  if (errands_.member_.term != term_of_attempt_) return attempt();
+  if (operations_.member_.term != term_of_attempt_) return attempt();
   after_pause([this] { check_attempt(); });
 }
 
-bool Errand::has_time() const {
-  return thread_.now() - sent_at_ < (call_ ? errands_.request_timeout_ : kErrandPatience);
+bool Operation::has_time() const {
+  return thread_.now() - sent_at_ < (call_ ? operations_.request_timeout_ : kOperationPatience);
 }
 
-void Errand::conclude(Answer answer) {
+void Operation::conclude(Answer answer) {
   cancel();
   ++concluded_;
   request_ = {};
   std::exchange(then_, nullptr)(std::move(answer));
 }
 
-bool Errand::may_pass(const base::Error& error) const {
+bool Operation::may_pass(const base::Error& error) const {
   const net::Status status = status_of(error);
   const auto is = [&status](const base::Error& other) { return status.message == status_of(other).message; };
   if (is(auth::Errc::kOldRevision)) return origin_.caller.proof() == Caller::Proof::kEarlierCall;
@@ -103,62 +103,62 @@ bool Errand::may_pass(const base::Error& error) const {
   return is(Errc::kContextDeadline) || is(raft::Errc::kProposalDropped) || is(Errc::kTooManyRequests);
 }
 
-LocalWatch Errand::watch(const etcdserverpb::WatchCreateRequest& request,
-                         std::move_only_function<void(const etcdserverpb::WatchResponse&)> on_events,
-                         std::move_only_function<void()> on_lost) {
+LocalWatch Operation::watch(const etcdserverpb::WatchCreateRequest& request,
+                            std::move_only_function<void(const etcdserverpb::WatchResponse&)> on_events,
+                            std::move_only_function<void()> on_lost) {
   auto on_response = [this, on_events = std::move(on_events),
                       on_lost = std::move(on_lost)](base::Result<etcdserverpb::WatchResponse> response) mutable {
     if (response && !response->events().empty()) return on_events(*response);
     if (on_lost && (!response || response->canceled())) after_pause(std::exchange(on_lost, nullptr));
   };
-  return errands_.client_.watch(origin_, request, thread_, while_alive(std::move(on_response)));
+  return operations_.client_.watch(origin_, request, thread_, while_alive(std::move(on_response)));
 }
 
-void Errand::after_pause(std::move_only_function<void()> step) {
+void Operation::after_pause(std::move_only_function<void()> step) {
   paused_ = std::move(step);
-  thread_.arm(*this, thread_.now() + kErrandPause);
+  thread_.arm(*this, thread_.now() + kOperationPause);
 }
 
-void Errand::on_timer() {
+void Operation::on_timer() {
   const auto self = shared_from_this();
   std::exchange(paused_, nullptr)();
 }
 
-void Errand::reply(std::string response) {
+void Operation::reply(std::string response) {
   if (const net::CallRef answered = std::move(call_)) answered->reply(std::move(response));
 }
 
-void Errand::refuse(const base::Error& error) {
+void Operation::refuse(const base::Error& error) {
   if (const net::CallRef answered = std::move(call_)) refuse_as_unknown(*answered, error);
 }
 
-void Errand::end() {
+void Operation::end() {
   ended_ = true;
   cancel();
-  if (awaited_ == 0) errands_.remove(*this);
+  if (awaited_ == 0) operations_.remove(*this);
 }
 
-void Errands::start(const std::shared_ptr<Errand>& errand, std::size_t request_bytes) {
-  if (errand->call_->done()) return;
+void Operations::start(const std::shared_ptr<Operation>& operation, std::size_t request_bytes) {
+  if (operation->call_->done()) return;
   ByteBudget::Share share = budget_.take(kBytesOfEach + kCopiesOfRequest * request_bytes);
-  if (!share) return errand->refuse(Errc::kTooManyRequests);
-  errand->share_ = std::make_shared<ByteBudget::Share>(std::move(share));
-  add(errand);
-  errand->call_->set_on_cancelled(errand->while_alive([&cancelled = *errand](net::CancelReason) {
+  if (!share) return operation->refuse(Errc::kTooManyRequests);
+  operation->share_ = std::make_shared<ByteBudget::Share>(std::move(share));
+  add(operation);
+  operation->call_->set_on_cancelled(operation->while_alive([&cancelled = *operation](net::CancelReason) {
     const net::CallRef released = std::move(cancelled.call_);
     cancelled.on_cancelled();
   }));
-  errand->begin();
+  operation->begin();
 }
 
-void Errands::add(const std::shared_ptr<Errand>& errand) {
+void Operations::add(const std::shared_ptr<Operation>& operation) {
   const std::lock_guard lock(mutex_);
-  running_.emplace(errand.get(), errand);
+  running_.emplace(operation.get(), operation);
 }
 
-void Errands::remove(const Errand& errand) {
+void Operations::remove(const Operation& operation) {
   const std::lock_guard lock(mutex_);
-  running_.erase(&errand);
+  running_.erase(&operation);
 }
 
 }  // namespace etcdpp::server

@@ -1,4 +1,4 @@
-#include "trunk.h"
+#include "upstream_stream.h"
 
 #include <algorithm>
 #include <utility>
@@ -19,15 +19,15 @@ std::vector<Watcher*> watchers_of(const Feed& feed) {
 
 }  // namespace
 
-std::shared_ptr<Trunk> Trunk::make_private() const {
-  auto trunk = std::make_shared<Trunk>(context_, authority_, Kind::kPrivate);
-  trunk->header_ = header_;
-  return trunk;
+std::shared_ptr<UpstreamStream> UpstreamStream::make_private() const {
+  auto upstream_stream = std::make_shared<UpstreamStream>(context_, authority_, Kind::kPrivate);
+  upstream_stream->header_ = header_;
+  return upstream_stream;
 }
 
 // Feeds.
 
-void Trunk::attach(Watcher& watcher) {
+void UpstreamStream::attach(Watcher& watcher) {
   Feed* feed = nullptr;
   if (!watcher.created) {
     feed = &add_feed(watcher.subject, watcher.start_revision);
@@ -42,7 +42,7 @@ void Trunk::attach(Watcher& watcher) {
   feed->watchers.insert(&watcher);
 }
 
-void Trunk::remove(Watcher& watcher) {
+void UpstreamStream::remove(Watcher& watcher) {
   Feed* const feed = std::exchange(watcher.feed, nullptr);
   if (feed == nullptr) return;
   watcher.next_revision = std::max(watcher.next_revision, feed->next_revision);
@@ -51,13 +51,13 @@ void Trunk::remove(Watcher& watcher) {
   if (feed->watchers.empty() && (feed->created || broken_)) drop(*feed);
 }
 
-void Trunk::detach(Watcher& watcher) {
+void UpstreamStream::detach(Watcher& watcher) {
   watcher.next_revision = std::max(watcher.next_revision, watcher.feed->next_revision);
   std::exchange(watcher.feed, nullptr)->watchers.erase(&watcher);
   watcher.subscriber.on_detached(watcher);
 }
 
-Feed& Trunk::add_feed(const std::string& subject, std::int64_t start_revision) {
+Feed& UpstreamStream::add_feed(const std::string& subject, std::int64_t start_revision) {
   const std::int64_t id = ++last_id_;
   Feed& feed = feeds_[id] = {.id = id, .subject = subject, .start_revision = start_revision};
   ++context_.stats.upstream_watchers;
@@ -65,7 +65,7 @@ Feed& Trunk::add_feed(const std::string& subject, std::int64_t start_revision) {
   return feed;
 }
 
-void Trunk::send_creation(Feed& feed) {
+void UpstreamStream::send_creation(Feed& feed) {
   if (!stream_) {
     stream_ = context_.open(authority_, *this);
     stream_->pause_reading(paused_);
@@ -84,7 +84,7 @@ void Trunk::send_creation(Feed& feed) {
   feed.earlier_requests = progress_requests_;
 }
 
-void Trunk::drop(Feed& feed) {
+void UpstreamStream::drop(Feed& feed) {
   if (feed.created) {
     pb::WatchRequest request;
     request.mutable_cancel_request()->set_watch_id(feed.id);
@@ -97,13 +97,13 @@ void Trunk::drop(Feed& feed) {
   feeds_.erase(feeds_.find(feed.id));
 }
 
-void Trunk::share(Feed& feed) {
+void UpstreamStream::share(Feed& feed) {
   if (feed.watchers.empty()) return drop(feed);
   Feed& shared = *shared_.try_emplace(feed.subject, &feed).first->second;
   if (&shared != &feed && shared.next_revision <= feed.next_revision) merge(feed, shared);
 }
 
-void Trunk::merge(Feed& from, Feed& into) {
+void UpstreamStream::merge(Feed& from, Feed& into) {
   for (Watcher* watcher : from.watchers) {
     watcher->next_revision = std::max(watcher->next_revision, from.next_revision);
     watcher->feed = &into;
@@ -114,12 +114,12 @@ void Trunk::merge(Feed& from, Feed& into) {
 
 // Answers.
 
-void Trunk::on_answer(std::string message) {
+void UpstreamStream::on_answer(std::string message) {
   if (paused_) return unread_.push_back(std::move(message));
   process(std::move(message));
 }
 
-void Trunk::resume() {
+void UpstreamStream::resume() {
   if (!std::exchange(paused_, false)) return;
   while (!paused_ && !unread_.empty()) {
     std::string message = std::move(unread_.front());
@@ -129,7 +129,7 @@ void Trunk::resume() {
   if (!paused_ && stream_) stream_->pause_reading(false);
 }
 
-void Trunk::process(std::string message) {
+void UpstreamStream::process(std::string message) {
   pb::WatchResponse response;
   if (!response.ParseFromString(std::exchange(message, {}))) {
     return on_end({net::StatusCode::kInternal, "the member's answer is malformed"});
@@ -150,7 +150,7 @@ void Trunk::process(std::string message) {
   if (!response.events().empty()) on_events(found->second, response);
 }
 
-void Trunk::on_created(const pb::WatchResponse& response) {
+void UpstreamStream::on_created(const pb::WatchResponse& response) {
   if (unanswered_.empty() || (!response.canceled() && response.watch_id() != unanswered_.front())) {
     return on_end({net::StatusCode::kInternal, "the member has created a watcher that the proxy has not asked for"});
   }
@@ -182,7 +182,7 @@ void Trunk::on_created(const pb::WatchResponse& response) {
   add_feed(feed.subject, 0).replaces = feed.id;
 }
 
-void Trunk::on_refused(Feed& feed, const pb::WatchResponse& response) {
+void UpstreamStream::on_refused(Feed& feed, const pb::WatchResponse& response) {
   for (Watcher* watcher : watchers_of(feed)) {
     watcher->feed = nullptr;
     if (!watcher->created) {
@@ -195,7 +195,7 @@ void Trunk::on_refused(Feed& feed, const pb::WatchResponse& response) {
   drop(feed);
 }
 
-void Trunk::on_events(Feed& feed, pb::WatchResponse& response) {
+void UpstreamStream::on_events(Feed& feed, pb::WatchResponse& response) {
   const EventBatch batch(response, context_.keys);
   progress_settled_ = std::max(progress_settled_, feed.earlier_requests);
   // This is decided first, so that a client with many watchers of this feed does not crowd itself.
@@ -222,7 +222,7 @@ void Trunk::on_events(Feed& feed, pb::WatchResponse& response) {
   if (feed.watchers.empty() || batch.last_revision() >= response.header().revision()) share(feed);
 }
 
-void Trunk::on_notice(Feed& feed, const pb::WatchResponse& response) {
+void UpstreamStream::on_notice(Feed& feed, const pb::WatchResponse& response) {
   const std::int64_t revision = response.header().revision();
   feed.next_revision = std::max(feed.next_revision, revision + 1);
   for (const Watcher* watcher : feed.watchers) {
@@ -234,7 +234,7 @@ void Trunk::on_notice(Feed& feed, const pb::WatchResponse& response) {
   share(feed);
 }
 
-void Trunk::on_cancelled(Feed& feed, const pb::WatchResponse& response) {
+void UpstreamStream::on_cancelled(Feed& feed, const pb::WatchResponse& response) {
   const std::int64_t compacted = response.compact_revision();
   for (Watcher* watcher : watchers_of(feed)) {
     // A watcher may need nothing of what is compacted: it has joined later, or the feed is known to be further.
@@ -250,7 +250,7 @@ void Trunk::on_cancelled(Feed& feed, const pb::WatchResponse& response) {
 
 // The end of the stream.
 
-void Trunk::on_end(const net::Status& status) {
+void UpstreamStream::on_end(const net::Status& status) {
   stream_.reset();
   broken_ = true;
   unread_.clear();
@@ -287,7 +287,7 @@ void Trunk::on_end(const net::Status& status) {
   }
 }
 
-void Trunk::on_timer() {
+void UpstreamStream::on_timer() {
   if (std::exchange(broken_, false)) {
     for (auto& [id, feed] : feeds_) send_creation(feed);
   }

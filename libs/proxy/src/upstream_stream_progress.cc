@@ -1,7 +1,8 @@
-// The part of Trunk that asks the member for its progress: for clients, and to know where quiet feeds can continue.
+// The part of UpstreamStream that asks the member for its progress: for clients, and to know where quiet feeds can
+// continue.
 #include <algorithm>
 
-#include "trunk.h"
+#include "upstream_stream.h"
 
 namespace etcdpp::proxy {
 namespace {
@@ -16,47 +17,47 @@ constexpr std::uint64_t kMaxQueuedAnswers = 1024;
 
 }  // namespace
 
-void Trunk::request_progress(Subscriber& subscriber) {
+void UpstreamStream::request_progress(Subscriber& subscriber) {
   progress_wanted_[&subscriber] = {progress_requests_, context_.thread.now() + kProgressPatience};
   if (!armed()) ask_for_progress();
 }
 
-void Trunk::ask_for_progress() {
+void UpstreamStream::ask_for_progress() {
   std::erase_if(progress_wanted_, [this](const auto& one) { return one.second.given_up_at <= context_.thread.now(); });
   if (!progress_wanted_.empty() && progress_ != Progress::kUnknown) count_progress_request();
 }
 
-void Trunk::send_progress_request() {
+void UpstreamStream::send_progress_request() {
   etcdserverpb::WatchRequest request;
   request.mutable_progress_request();
   stream_->send(request.SerializeAsString());
 }
 
-void Trunk::count_progress_request() {
+void UpstreamStream::count_progress_request() {
   send_progress_request();
   ++progress_requests_;
   progress_settled_ = std::max(progress_settled_ + kMaxQueuedAnswers, progress_requests_) - kMaxQueuedAnswers;
   context_.thread.arm(*this, context_.thread.now() + kBetweenProgressRequests);
 }
 
-void Trunk::on_first_answer(bool about_progress) {
+void UpstreamStream::on_first_answer(bool about_progress) {
   progress_ = about_progress ? Progress::kHasty : Progress::kExact;
   if (!armed()) ask_for_progress();
   poll_later();
 }
 
-void Trunk::poll_later() {
+void UpstreamStream::poll_later() {
   const auto feeds = static_cast<std::int64_t>(context_.stats.upstream_watchers);
   context_.thread.arm(poll_timer_, context_.thread.now() + kPollInterval + feeds * kPollIntervalPerFeed);
 }
 
-void Trunk::poll() {
+void UpstreamStream::poll() {
   if (progress_ != Progress::kExact) return;
   if (!armed() && !paused_ && !feeds_.empty() && pending_bytes() == 0) count_progress_request();
   poll_later();
 }
 
-void Trunk::on_progress(const etcdserverpb::ResponseHeader& header) {
+void UpstreamStream::on_progress(const etcdserverpb::ResponseHeader& header) {
   const bool in_doubt = progress_ == Progress::kExact && !advance_feeds(header.revision());
   std::erase_if(progress_wanted_, [&](const auto& one) {
     return one.second.earlier_requests < progress_requests_ && one.first->on_progress(header);
@@ -66,7 +67,7 @@ void Trunk::on_progress(const etcdserverpb::ResponseHeader& header) {
   if (in_doubt && !armed()) count_progress_request();
 }
 
-bool Trunk::advance_feeds(std::int64_t revision) {
+bool UpstreamStream::advance_feeds(std::int64_t revision) {
   // etcd may confirm a creation before it sends an older answer. That answer must not count for the new feed, whose
   // events from the past are still to come.
   for (const auto& [id, feed] : feeds_) {
@@ -88,7 +89,7 @@ bool Trunk::advance_feeds(std::int64_t revision) {
   return all;
 }
 
-bool Trunk::has_reached(const Watcher& watcher, std::int64_t revision) const {
+bool UpstreamStream::has_reached(const Watcher& watcher, std::int64_t revision) const {
   if (watcher.feed == nullptr) return false;
   if (progress_ == Progress::kHasty) return true;
   return std::max(watcher.next_revision, watcher.feed->next_revision) == revision + 1;

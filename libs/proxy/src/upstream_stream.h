@@ -36,8 +36,8 @@ struct Feed {
   WholeRevisions fragments{};
 };
 
-/// What all trunks use.
-struct TrunkContext {
+/// What all upstream streams use.
+struct UpstreamStreamContext {
   using Open = std::function<std::unique_ptr<net::GrpcClientCall>(const net::HttpHeaders&, net::GrpcClientHandler&)>;
 
   net::IoThread& thread;
@@ -53,35 +53,37 @@ struct TrunkContext {
   SharingStats stats{};
 };
 
-/// One Watch stream to a member. A shared trunk serves all clients without a token, and a private one serves one
-/// client.
+/// One Watch stream to a member. A shared upstream stream serves all clients without a token, and a private one serves
+/// one client.
 ///
 /// - Each new watcher gets a feed of its own. So the member checks every request with the present permissions.
 /// - A feed is merged into another one with the same subject, if that one is up to date and has passed no revision that
 ///   the first still has to deliver. Each watcher knows its next revision, so none gets an event twice.
-/// - When the stream breaks, the watchers continue from there, out of the member's history. The trunk polls the
+/// - When the stream breaks, the watchers continue from there, out of the member's history. The upstream stream polls
+/// the
 ///   member's progress, so that those of quiet keys need no history that has been compacted since their last event.
-/// - A shared trunk is never paused. If a client is too slow, its watchers are detached at the first event that they
-///   cannot take, and continue later. A private trunk is paused instead: the member would judge a new feed, and the
-///   client's token may have expired by then.
+/// - A shared upstream stream is never paused. If a client is too slow, its watchers are detached at the first event
+/// that they
+///   cannot take, and continue later. A private upstream stream is paused instead: the member would judge a new feed,
+///   and the client's token may have expired by then.
 /// - A member answers no request for progress while a watcher of the stream begins in the future. So such a feed is
 ///   replaced by one that begins now.
-class Trunk final : private net::GrpcClientHandler, private net::Timer {
+class UpstreamStream final : private net::GrpcClientHandler, private net::Timer {
  public:
   enum class Kind { kShared, kPrivate };
 
-  Trunk(TrunkContext& context, net::HttpHeaders authority, Kind kind)
+  UpstreamStream(UpstreamStreamContext& context, net::HttpHeaders authority, Kind kind)
       : context_(context), authority_(std::move(authority)), kind_(kind) {}
-  ~Trunk() override { context_.stats.upstream_watchers -= feeds_.size(); }
+  ~UpstreamStream() override { context_.stats.upstream_watchers -= feeds_.size(); }
 
   /// Asks the member for a new watcher, or lets a detached one continue.
   void attach(Watcher& watcher);
-  /// Call this before a watcher is destroyed, or attached to another trunk.
+  /// Call this before a watcher is destroyed, or attached to another upstream stream.
   void remove(Watcher& watcher);
   /// Call this when a client is no longer crowded.
   void resume();
-  /// An empty trunk for a client that leaves this one.
-  std::shared_ptr<Trunk> make_private() const;
+  /// An empty upstream stream for a client that leaves this one.
+  std::shared_ptr<UpstreamStream> make_private() const;
   /// Asks the member for its progress, and gives the answer to Subscriber::on_progress(). The answer to a request that
   /// was sent before this call does not count.
   void request_progress(Subscriber& subscriber);
@@ -91,7 +93,7 @@ class Trunk final : private net::GrpcClientHandler, private net::Timer {
   bool has_reached(const Watcher& watcher, std::int64_t revision) const;
 
   bool is_shared() const { return kind_ == Kind::kShared; }
-  TrunkContext& context() const { return context_; }
+  UpstreamStreamContext& context() const { return context_; }
   /// The newest header that the member has sent.
   const etcdserverpb::ResponseHeader& header() const { return header_; }
   /// The bytes of requests that the member has not taken.
@@ -106,9 +108,9 @@ class Trunk final : private net::GrpcClientHandler, private net::Timer {
   /// still to come. Only they answer on a stream without watchers, so each stream begins with such a request.
   enum class Progress { kUnknown, kExact, kHasty };
   struct PollTimer final : net::Timer {
-    explicit PollTimer(Trunk& owner) : trunk(owner) {}
-    void on_timer() override { trunk.poll(); }
-    Trunk& trunk;
+    explicit PollTimer(UpstreamStream& owner) : upstream_stream(owner) {}
+    void on_timer() override { upstream_stream.poll(); }
+    UpstreamStream& upstream_stream;
   };
 
   Feed& add_feed(const std::string& subject, std::int64_t start_revision);
@@ -129,7 +131,7 @@ class Trunk final : private net::GrpcClientHandler, private net::Timer {
   void on_end(const net::Status& status) override;
   void on_timer() override;
 
-  // These are in trunk_progress.cc.
+  // These are in upstream_stream_progress.cc.
   void ask_for_progress();
   void send_progress_request();
   /// Sends a request whose answer is awaited.
@@ -141,7 +143,7 @@ class Trunk final : private net::GrpcClientHandler, private net::Timer {
   /// Returns false if a feed stays behind, because the answer may be older than it.
   bool advance_feeds(std::int64_t revision);
 
-  TrunkContext& context_;
+  UpstreamStreamContext& context_;
   const net::HttpHeaders authority_;
   const Kind kind_;
   std::unique_ptr<net::GrpcClientCall> stream_;  // null before the first feed, and for a while after a failure

@@ -18,8 +18,8 @@
 namespace etcdpp::server {
 
 /// What the files of a member say about their room.
-struct FileRoom {
-  Room log = Room::kEnough;
+struct LocalDiskState {
+  DiskSpace wal = DiskSpace::kEnough;
   backend::RoomLeft database{};
   bool data_disk_full = false;
   /// Apply takes no more entries before the next commit.
@@ -29,13 +29,13 @@ struct FileRoom {
 };
 
 /// Decides how a member behaves when disks are full: from its files and from what the others have told, it makes the
-/// RoomFacts of MemberState. It makes no system call.
+/// DiskStatus of MemberState. It makes no system call.
 ///
 /// A member that lacks room tells the others at once, and again each second. Members that say nothing have room, like
 /// those of etcd. So no message is sent while all is well, and nothing has to be cleared when there is room again.
 ///
-/// Threads: look() in the task loop, everything else in any.
-class RoomWatch {
+/// Threads: update() in the task loop, everything else in any.
+class DiskMonitor {
  public:
   struct Voters {
     std::size_t count = 0;
@@ -46,48 +46,48 @@ class RoomWatch {
     const config::Config& config;
     base::Logger& logger;
     MemberState& member;
-    std::function<FileRoom()> files;
+    std::function<LocalDiskState()> files;
     std::function<Voters()> voters;
-    std::function<void(Room)> tell_others;
+    std::function<void(DiskSpace)> report_to_peers;
     /// Gives the leadership to a member with more room.
     std::function<void()> hand_over;
-    std::function<void(RoomFacts)> on_change;
+    std::function<void(DiskStatus)> on_change;
   };
   /// What another member has told counts for this long.
-  static constexpr base::Duration kRemembered = std::chrono::seconds(5);
-  /// A better Room counts when it has lasted this long, so that a member near a limit does not waver.
-  static constexpr base::Duration kSettling = std::chrono::milliseconds(500);
+  static constexpr base::Duration kReportLifetime = std::chrono::seconds(5);
+  /// A better DiskSpace counts when it has lasted this long, so that a member near a limit does not waver.
+  static constexpr base::Duration kRecoveryDelay = std::chrono::milliseconds(500);
 
-  explicit RoomWatch(Ports ports) : ports_(std::move(ports)) {}
+  explicit DiskMonitor(Ports ports) : ports_(std::move(ports)) {}
 
-  /// Call this at each tick, after heard(), and after each step of apply while a file cannot grow.
-  void look(base::Instant now);
+  /// Call this at each tick, after on_peer_report(), and after each step of apply while a file cannot grow.
+  void update(base::Instant now);
   /// `from` must be a member, which bounds the memory.
-  void heard(raft::NodeId from, Room room, base::Instant now);
+  void on_peer_report(raft::NodeId from, DiskSpace space, base::Instant now);
 
-  Room room_of(raft::NodeId id) const;
+  DiskSpace disk_space_of(raft::NodeId id) const;
   /// Says what is full, what follows, and what to do. It is empty if all is well.
   std::string explanation() const;
 
  private:
-  struct Told {
-    Room room = Room::kEnough;
+  struct PeerReport {
+    DiskSpace space = DiskSpace::kEnough;
     base::Instant until{};
   };
 
-  Room settled(Room found, base::Instant now);
-  RoomFacts judge(Room own) const;
-  void announce(RoomFacts facts, const FileRoom& files);
+  DiskSpace debounce(DiskSpace found, base::Instant now);
+  DiskStatus evaluate(DiskSpace own) const;
+  void publish(DiskStatus status, const LocalDiskState& files);
 
   const Ports ports_;
 
-  // Only look() uses these.
+  // Only update() uses these.
   base::Instant last_as_bad_{};
-  base::Instant tell_at_{};
+  base::Instant report_at_{};
   base::Instant hand_over_at_{};
 
   mutable std::mutex mutex_;
-  std::map<raft::NodeId, Told> others_ ETCDPP_GUARDED_BY(mutex_);
+  std::map<raft::NodeId, PeerReport> reports_ ETCDPP_GUARDED_BY(mutex_);
   std::string explanation_ ETCDPP_GUARDED_BY(mutex_);
 };
 

@@ -37,9 +37,9 @@ struct LogOnFullDisk final : StorageAcknowledgements, SnapshotStorage {
     REQUIRE(loop.step());
     loop.log().preallocator().step();
   }
-  void append_until(Room room) {
-    while (loop.room() != room && last < 100) append();
-    REQUIRE(loop.room() == room);
+  void append_until(DiskSpace space) {
+    while (loop.room() != space && last < 100) append();
+    REQUIRE(loop.room() == space);
   }
   wal::ReadResult after_power_loss() {
     env.crash(test::FaultEnv::Loss::kAll);
@@ -54,12 +54,12 @@ struct LogOnFullDisk final : StorageAcknowledgements, SnapshotStorage {
   WalLoop loop{wal::Wal::create(env, "/wal", {1, 1}, options()).value(), *this, *this, clock};
 };
 
-TEST_CASE("full log: it uses both of its segments, then waits, and goes on when there is room") {
+TEST_CASE("full WAL: it uses both of its segments, then waits, and goes on when there is space") {
   LogOnFullDisk log;
-  log.append_until(Room::kReserve);
+  log.append_until(DiskSpace::kReserve);
   CHECK(log.loop.locked_segments() == 2);
   CHECK(log.acknowledged == log.last);
-  log.append_until(Room::kNone);
+  log.append_until(DiskSpace::kNone);
   log.append();
   CHECK(log.acknowledged == log.last - 2);
   CHECK(log.loop.idle());
@@ -70,15 +70,15 @@ TEST_CASE("full log: it uses both of its segments, then waits, and goes on when 
   log.full = false;
   log.loop.log().preallocator().try_again();
   CHECK(log.loop.step().value());
-  CHECK(log.loop.room() == Room::kEnough);
+  CHECK(log.loop.room() == DiskSpace::kEnough);
   CHECK(log.acknowledged == log.last);
   CHECK(log.after_power_loss().entries.size() == log.last);
 }
 
-TEST_CASE("full log: a marker overtakes entries without room, and stays valid behind their older commit index") {
-  for (const bool room_returns : {false, true}) {
+TEST_CASE("full WAL: a marker overtakes entries without space, and stays valid behind their older commit index") {
+  for (const bool space_returns : {false, true}) {
     LogOnFullDisk log;
-    log.append_until(Room::kNone);
+    log.append_until(DiskSpace::kNone);
     const raft::Index applied = log.acknowledged;
     bool released = false;
     log.loop.release({applied, 1, raft::ConfState{.voters = {1}}}, [&released] { released = true; });
@@ -86,11 +86,11 @@ TEST_CASE("full log: a marker overtakes entries without room, and stays valid be
     CHECK(released);
     CHECK(log.loop.locked_segments() == 1);
     CHECK(wal::purge_segments(log.env, "/wal", 1).value() == 1);
-    log.full = !room_returns;
+    log.full = !space_returns;
     REQUIRE(log.loop.step());
     const wal::ReadResult read = log.after_power_loss();
     CHECK(read.hard_state.commit == applied);
-    CHECK(read.entries.size() == (room_returns ? 1 : 0));
+    CHECK(read.entries.size() == (space_returns ? 1 : 0));
   }
 }
 

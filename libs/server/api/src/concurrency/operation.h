@@ -19,7 +19,7 @@
 
 namespace etcdpp::server {
 
-class Errands;
+class Operations;
 
 /// Ends a call of Lock or Election. As in etcd, the code is UNKNOWN whatever has failed, and only the text tells.
 void refuse_as_unknown(net::GrpcCall& call, const base::Error& error);
@@ -27,21 +27,21 @@ void refuse_as_unknown(net::GrpcCall& call, const base::Error& error);
 /// Work for a call that waits for keys to change, or that has left something behind. It reads, writes and watches the
 /// keys as the caller.
 ///
-/// Threads: the I/O thread of the call. Ownership: Errands owns it. After end(), no callback runs but Unheard.
-class Errand : public std::enable_shared_from_this<Errand>, private net::Timer {
+/// Threads: the I/O thread of the call. Ownership: Operations owns it. After end(), no callback runs but Unheard.
+class Operation : public std::enable_shared_from_this<Operation>, private net::Timer {
  public:
-  Errand(Errands& errands, net::CallRef call, const Caller& caller);
+  Operation(Operations& operations, net::CallRef call, const Caller& caller);
 
  protected:
   using Answer = base::Result<etcdserverpb::TxnResponse>;
   using Unheard = std::function<void(const etcdserverpb::TxnResponse&)>;
 
-  /// An errand without a call, for the same caller and on the same memory as `parent`, which passes it to launch().
+  /// An operation without a call, for the same caller and on the same memory as `parent`, which passes it to launch().
   struct After {
-    const Errand& parent;
+    const Operation& parent;
   };
-  explicit Errand(After after);
-  void launch(const std::shared_ptr<Errand>& successor);
+  explicit Operation(After after);
+  void launch(const std::shared_ptr<Operation>& successor);
 
   virtual void begin() = 0;
   virtual void on_cancelled() {}
@@ -73,7 +73,7 @@ class Errand : public std::enable_shared_from_this<Errand>, private net::Timer {
   }
 
  private:
-  friend class Errands;
+  friend class Operations;
   void attempt();
   void on_answer(std::uint64_t transaction, Answer answer, const Unheard& unheard);
   /// Repeats or gives up an attempt with Unheard, since the Proposer does not fail it for a minute.
@@ -84,7 +84,7 @@ class Errand : public std::enable_shared_from_this<Errand>, private net::Timer {
   void after_pause(std::move_only_function<void()> step);
   void on_timer() override;
 
-  Errands& errands_;
+  Operations& operations_;
   net::IoThread& thread_;
   Origin origin_;
   net::CallRef call_;
@@ -100,27 +100,27 @@ class Errand : public std::enable_shared_from_this<Errand>, private net::Timer {
   bool ended_ = false;
 };
 
-/// Owns the errands of a member, and limits their memory.
+/// Owns the operations of a member, and limits their memory.
 ///
 /// Threads: the I/O threads. Destroy it after they have stopped.
-class Errands {
+class Operations {
  public:
   /// About 16,000 calls with short names fit. One more is refused with "too many requests".
   static constexpr std::size_t kBytes = 128 << 20;
   static constexpr std::size_t kBytesOfEach = 8 << 10;
 
-  Errands(const LocalClient& client, const MemberState& member, base::Duration request_timeout)
+  Operations(const LocalClient& client, const MemberState& member, base::Duration request_timeout)
       : client_(client), member_(member), request_timeout_(request_timeout) {}
   /// Call this for each I/O thread before the first call.
   void add_thread(net::IoThread& thread) { threads_[&thread] = &thread; }
 
   /// `request_bytes` is the length of the name and the value in the call.
-  void start(const std::shared_ptr<Errand>& errand, std::size_t request_bytes);
+  void start(const std::shared_ptr<Operation>& operation, std::size_t request_bytes);
 
  private:
-  friend class Errand;
-  void add(const std::shared_ptr<Errand>& errand);
-  void remove(const Errand& errand);
+  friend class Operation;
+  void add(const std::shared_ptr<Operation>& operation);
+  void remove(const Operation& operation);
 
   const LocalClient& client_;
   const MemberState& member_;
@@ -128,7 +128,7 @@ class Errands {
   std::unordered_map<const net::Executor*, net::IoThread*> threads_;
   ByteBudget budget_{kBytes};
   std::mutex mutex_;
-  std::unordered_map<const Errand*, std::shared_ptr<Errand>> running_ ETCDPP_GUARDED_BY(mutex_);
+  std::unordered_map<const Operation*, std::shared_ptr<Operation>> running_ ETCDPP_GUARDED_BY(mutex_);
 };
 
 }  // namespace etcdpp::server

@@ -1,4 +1,4 @@
-#include <etcdpp/peering/room_news.h>
+#include <etcdpp/peering/disk_space_report.h>
 
 #include <algorithm>
 #include <string>
@@ -11,11 +11,11 @@ namespace etcdpp::server {
 
 namespace {
 
-constexpr const char* kRoomPath = "/etcdpp/room";
+constexpr const char* kDiskSpacePath = "/etcdpp/room";
 constexpr const char* kSenderHeader = "X-Server-From";
-constexpr const char* kRoomHeader = "X-Etcdpp-Room";
+constexpr const char* kDiskSpaceHeader = "X-Etcdpp-Room";
 
-net::HttpResponse take_room_news(Member& member, const net::HttpRequest& request) {
+net::HttpResponse take_disk_space_report(Member& member, const net::HttpRequest& request) {
   if (request.method != "POST") return net::method_not_allowed("POST");
   if (request.header("X-Etcd-Cluster-ID") != base::hex(member.state().cluster_id))
     return net::HttpResponse::text(412, "cluster ID mismatch\n");
@@ -24,9 +24,9 @@ net::HttpResponse take_room_news(Member& member, const net::HttpRequest& request
   const auto sender = std::ranges::find_if(
       members, [&](const auto& known) { return base::hex(known.first) == request.header(kSenderHeader); });
   if (sender == members.end()) return net::HttpResponse::text(404, "the sender is not a member\n");
-  for (const Room room : {Room::kEnough, Room::kDiskFull, Room::kReserve, Room::kNone}) {
-    if (request.header(kRoomHeader) != std::to_string(std::to_underlying(room))) continue;
-    member.heard_of_room(sender->first, room);
+  for (const DiskSpace room : {DiskSpace::kEnough, DiskSpace::kDiskFull, DiskSpace::kReserve, DiskSpace::kNone}) {
+    if (request.header(kDiskSpaceHeader) != std::to_string(std::to_underlying(room))) continue;
+    member.on_peer_disk_space(sender->first, room);
     return net::HttpResponse::text(200, "");
   }
   return net::HttpResponse::text(400, "the room is not one of 0 to 3\n");
@@ -34,17 +34,17 @@ net::HttpResponse take_room_news(Member& member, const net::HttpRequest& request
 
 }  // namespace
 
-net::OutgoingRequest room_news(raft::NodeId self, Room room) {
+net::OutgoingRequest disk_space_report(raft::NodeId self, DiskSpace room) {
   net::OutgoingRequest request;
   request.method = "POST";
-  request.target = kRoomPath;
-  request.headers = {{kSenderHeader, base::hex(self)}, {kRoomHeader, std::to_string(std::to_underlying(room))}};
+  request.target = kDiskSpacePath;
+  request.headers = {{kSenderHeader, base::hex(self)}, {kDiskSpaceHeader, std::to_string(std::to_underlying(room))}};
   return request;
 }
 
-void add_room_endpoint(net::HttpServer& server, Member& member) {
-  server.handle(kRoomPath, [&member](net::HttpExchangePtr exchange) {
-    exchange->respond(take_room_news(member, exchange->request()));
+void add_disk_space_endpoint(net::HttpServer& server, Member& member) {
+  server.handle(kDiskSpacePath, [&member](net::HttpExchangePtr exchange) {
+    exchange->respond(take_disk_space_report(member, exchange->request()));
   });
 }
 

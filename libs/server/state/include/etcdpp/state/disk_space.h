@@ -8,7 +8,7 @@ namespace etcdpp::server {
 
 /// How much a member can still write, from the best case to the worst (docs/operations/space.md). Members tell each
 /// other these numbers.
-enum class Room : std::uint8_t {
+enum class DiskSpace : std::uint8_t {
   kEnough = 0,
   /// A disk has no free space, but the member's files have room for puts.
   kDiskFull = 1,
@@ -18,21 +18,22 @@ enum class Room : std::uint8_t {
   kNone = 3,
 };
 
-/// What follows for one member from its own Room and from that of the others. Only the voters that it reaches count.
-struct alignas(4) RoomFacts {
-  Room own = Room::kEnough;
+/// What follows for one member from its own DiskSpace and from that of the others. Only the voters that it reaches
+/// count.
+struct alignas(4) DiskStatus {
+  DiskSpace own = DiskSpace::kEnough;
   /// A majority has more room. This member should neither lead nor get clients.
-  bool others_have_more = false;
+  bool quorum_has_more = false;
   /// No majority has more than its reserve.
   bool refuses_puts = false;
   /// No majority takes entries.
-  bool stands_still = false;
+  bool refuses_writes = false;
 
-  bool stalled() const { return own == Room::kNone; }
-  bool ready() const { return !others_have_more && !stalled(); }
+  bool stalled() const { return own == DiskSpace::kNone; }
+  bool ready() const { return !quorum_has_more && !stalled(); }
   /// The answer to a request that could not be applied now.
-  Errc refusal() const { return stands_still ? Errc::kDisksFull : Errc::kDiskFull; }
-  friend bool operator==(const RoomFacts&, const RoomFacts&) = default;
+  Errc refusal() const { return refuses_writes ? Errc::kDisksFull : Errc::kDiskFull; }
+  friend bool operator==(const DiskStatus&, const DiskStatus&) = default;
 };
 
 }  // namespace etcdpp::server
