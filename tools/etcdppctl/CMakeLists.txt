@@ -14,7 +14,7 @@ add_library(etcdpp_ctl STATIC
   commands/keys/watch_command.cc commands/keys/watch_exec.cc
   output/fields_printer.cc output/json_printer.cc output/printer.cc output/protobuf_printer.cc output/simple_printer.cc
   output/table_printer.cc output/yaml_printer.cc
-  probes/member_load.cc probes/metric_sample.cc probes/metrics_page.cc probes/page_facts.cc probes/past_changes.cc
+  probes/member_load.cc probes/metric_sample.cc probes/metrics_page.cc probes/scraped_metrics.cc probes/past_changes.cc
   probes/put_load.cc probes/resident_memory.cc probes/snapshot_download.cc probes/write_count.cc
   reports/cluster_changes.cc reports/cluster_report.cc reports/forecast.cc reports/past_report.cc
   reports/recover_histories.cc reports/recover_report.cc reports/recover_state.cc reports/restored_commands.cc
@@ -74,7 +74,7 @@ etcdpp_add_test(etcdppctl_test
     text/go_text_test.cc
   DEPS etcdpp_ctl)
 
-etcdpp_add_test(findings_test SOURCES findings/findings_test.cc probes/key_sizes_test.cc probes/page_facts_test.cc
+etcdpp_add_test(findings_test SOURCES findings/findings_test.cc probes/key_sizes_test.cc probes/scraped_metrics_test.cc
   DEPS etcdpp_ctl)
 etcdpp_add_test(undelete_test SOURCES undelete/plan_test.cc DEPS etcdpp_ctl)
 etcdpp_add_test(scratch_directory_test SOURCES system/scratch_directory_test.cc DEPS etcdpp_ctl)

@@ -30,14 +30,14 @@ Finding lifeless(const ClusterReport& report, const MemberAnswer& answer) {
   if (!answer.endpoint.empty()) signs.push_back(seen_from_here(answer));
   // A closed peer port says more than silence, and anything says more than an address that is not found.
   for (const MemberAnswer& other : report.members) {
-    const auto peer = other.page.peers.find(answer.member.id());
-    if (peer == other.page.peers.end() || obstacle == Obstacle::kRefused) continue;
+    const auto peer = other.metrics.peers.find(answer.member.id());
+    if (peer == other.metrics.peers.end() || obstacle == Obstacle::kRefused) continue;
     const Obstacle reported = peer->second.obstacle;
     if (reported != Obstacle::kRefused && (is_silence(obstacle) || !is_silence(reported))) continue;
     obstacle = reported;
     signs.push_back(fmt::format("{} reports of its peer URL that {}", other.title(), words_of(reported)));
   }
-  if (std::ranges::any_of(report.members, [](const MemberAnswer& other) { return other.page.id != 0; }))
+  if (std::ranges::any_of(report.members, [](const MemberAnswer& other) { return other.metrics.id != 0; }))
     signs.emplace_back("no member that could be asked has signs of life from it");
   const auto finding = [&](FindingId id, std::string_view verdict, std::string_view advice) -> Finding {
     return {id,
@@ -88,11 +88,11 @@ Finding not_serving(const MemberAnswer& answer, const std::string& why) {
 }
 
 /// Only its page has answered, or it has refused for a reason that is not about access.
-void look_at_mute_member(const MemberAnswer& answer, Findings& found) {
-  if (answer.diverged() || answer.page.refilling || is_about_access(answer.obstacle)) return;
-  if (answer.page.starting) {
-    found.push_back(not_serving(answer, answer.page.has_leader ? "it is catching up after its start"
-                                                               : "it waits for a quorum since its start"));
+void diagnose_mute_member(const MemberAnswer& answer, Findings& found) {
+  if (answer.diverged() || answer.metrics.refilling || is_about_access(answer.obstacle)) return;
+  if (answer.metrics.starting) {
+    found.push_back(not_serving(answer, answer.metrics.has_leader ? "it is catching up after its start"
+                                                                  : "it waits for a quorum since its start"));
   } else if (answer.obstacle == Obstacle::kNoGrpc) {
     found.push_back({"no-grpc",
                      {answer.subject()},
@@ -106,8 +106,9 @@ void look_at_mute_member(const MemberAnswer& answer, Findings& found) {
 
 }  // namespace
 
-void look_at_absence(const ClusterReport& report, Findings& found) {
-  const bool pages = std::ranges::any_of(report.members, [](const MemberAnswer& one) { return one.page.id != 0; });
+void diagnose_absence(const ClusterReport& report, Findings& found) {
+  const bool has_metrics =
+      std::ranges::any_of(report.members, [](const MemberAnswer& one) { return one.metrics.id != 0; });
   for (const MemberAnswer& answer : report.members) {
     if (answer.status) continue;
     const MemberAnswer* const listener = report.listener_of(answer);
@@ -116,11 +117,11 @@ void look_at_absence(const ClusterReport& report, Findings& found) {
     } else if (answer.hidden()) {
       found.push_back(hidden_member(answer));
     } else if (answer.speaks() || shows_a_process(answer.obstacle)) {
-      if (report.lists_members() || !is_lone_learner(answer)) look_at_mute_member(answer, found);
+      if (report.lists_members() || !is_lone_learner(answer)) diagnose_mute_member(answer, found);
     } else if (!report.runs(answer)) {
       // A member that is cut off itself sees the same.
       if (answer.endpoint.empty() && !report.shows_majority() && !is_refused_to_peers(report, answer)) continue;
-      const bool in_majority = !pages && report.answering_voters() < report.needed() && report.shows_majority();
+      const bool in_majority = !has_metrics && report.answering_voters() < report.needed() && report.shows_majority();
       found.push_back(in_majority ? out_of_reach(answer, "the cluster has a majority, so it may run")
                                   : lifeless(report, answer));
     } else if (answer.obstacle == Obstacle::kSilent && !report.shows_majority()) {

@@ -71,8 +71,8 @@ Finding finding_by(const AccessRule& rule, const std::vector<std::string>& subje
                    bool others_answer) {
   const std::string_view advice = others_answer && !rule.advice_if_alone.empty() ? rule.advice_if_alone : rule.advice;
   return {rule.id, subjects,
-          fmt::format("{}{}{}: {}.{}{}", rule.before, listed(subjects), rule.after, error, advice.empty() ? "" : " ",
-                      advice)};
+          fmt::format("{}{}{}: {}.{}{}", rule.before, join_names(subjects), rule.after, error,
+                      advice.empty() ? "" : " ", advice)};
 }
 
 }  // namespace
@@ -81,7 +81,7 @@ bool is_about_access(Obstacle obstacle) {
   return std::ranges::find(kAccessRules, obstacle, &AccessRule::obstacle) != std::end(kAccessRules);
 }
 
-void look_at_access(const ClusterReport& report, Findings& found) {
+void diagnose_access(const ClusterReport& report, Findings& found) {
   const std::vector<MemberAnswer> asked = all_asked(report);
   for (const AccessRule& rule : kAccessRules) {
     std::vector<const MemberAnswer*> stopped;

@@ -52,11 +52,11 @@ std::vector<std::pair<FindingId, std::string>> faults_of(const CertificateFile& 
 
 }  // namespace
 
-void look_at_certificates(const ClusterReport& report, Findings& found) {
+void diagnose_certificates(const ClusterReport& report, Findings& found) {
   const AgreedTime time = agreed_time(report);
   for (const MemberAnswer& answer : report.members) {
     std::set<std::string> told;  // one file may have several uses
-    for (CertificateFile file : answer.page.certificates) {
+    for (CertificateFile file : answer.metrics.certificates) {
       // The member does not answer at the URL that it advertises, so that URL may be what is wrong.
       if (file.use == "server" && answer.obstacle != Obstacle::kNone) std::erase(file.flaws, "wrong_name");
       for (const auto& [id, words] : faults_of(file, time.now_seconds, time.odd.contains(answer.member.id()))) {

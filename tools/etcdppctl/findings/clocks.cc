@@ -19,7 +19,7 @@ std::map<std::uint64_t, ClockReading> clock_readings(const ClusterReport& report
   for (const MemberAnswer& answer : report.members) {
     const double own = answer.clock.value_or(ClockReading()).ahead_seconds;
     std::map<std::uint64_t, ClockReading> measured{{answer.member.id(), {own, 0}}};
-    for (const auto& [id, peer] : answer.page.peers)
+    for (const auto& [id, peer] : answer.metrics.peers)
       if (peer.clock_ahead_seconds && report.find(id)) measured[id] = {own + *peer.clock_ahead_seconds, 0};
     if (measured.size() > std::max<std::size_t>(best.size(), 1)) best = std::move(measured);
   }
@@ -61,7 +61,7 @@ AgreedTime agreed_time(const ClusterReport& report) {
   return time;
 }
 
-void look_at_clocks(const ClusterReport& report, Findings& found) {
+void diagnose_clocks(const ClusterReport& report, Findings& found) {
   constexpr double kLongestShownSeconds = 1e9;
   for (const auto& [id, ahead] : agreed_time(report).odd) {
     const MemberAnswer& answer = *report.find(id);

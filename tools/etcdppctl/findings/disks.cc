@@ -15,29 +15,29 @@ constexpr std::int64_t kWorthwhileHistoryBytes = 12 << 20;
 
 /// "is full", with the directory and the consequence if the member has told them. Empty if it has room.
 std::string fullness_of(const MemberAnswer& answer) {
-  if (!answer.status) return answer.page.disk_full ? "is full" : "";
+  if (!answer.status) return answer.metrics.disk_full ? "is full" : "";
   constexpr std::string_view kOwnDisk = "the disk of this member ";
   const std::string lack = lack_of_room(*answer.status).value_or("");
   return lack.starts_with(kOwnDisk) ? lack.substr(kOwnDisk.size(), lack.find(';') - kOwnDisk.size()) : "";
 }
 
-void look_at_disk(const MemberAnswer& answer, Findings& found) {
-  const PageFacts& page = answer.page;
+void diagnose_disk(const MemberAnswer& answer, Findings& found) {
+  const ScrapedMetrics& metrics = answer.metrics;
   if (const std::string fullness = fullness_of(answer); !fullness.empty()) {
-    const std::string share = answer.status && page.disk_size_bytes
+    const std::string share = answer.status && metrics.disk_size_bytes
                                   ? fmt::format(" The database takes {} of the {} of its disk.",
-                                                size_text(answer.status->dbsize()), size_text(*page.disk_size_bytes))
+                                                size_text(answer.status->dbsize()), size_text(*metrics.disk_size_bytes))
                                   : "";
     found.push_back({"disk-full",
                      {answer.subject()},
                      fmt::format("The disk of {} {}.{} Free space there. The member then goes on by itself.",
                                  answer.title(), fullness, share)});
-  } else if (page.commit_overdue_seconds >= kStalledCommitSeconds) {
+  } else if (metrics.commit_overdue_seconds >= kStalledCommitSeconds) {
     found.push_back({"disk-stalls",
                      {answer.subject()},
                      fmt::format("The disk of {} stalls: a commit has been due for {} seconds. Look at that disk, and "
                                  "at what else uses it.",
-                                 answer.title(), page.commit_overdue_seconds)});
+                                 answer.title(), metrics.commit_overdue_seconds)});
   }
 }
 
@@ -54,7 +54,7 @@ Finding puts_refused(const ClusterReport& report) {
     if (history > kWorthwhileHistoryBytes && history > member->status->dbsizeinuse() / 2 &&
         report.keys->error.empty()) {
       finding.what += "If no space can be freed, remove the history.";
-      return offering(std::move(finding), room_commands(report), report.obstacle_to_room());
+      return with_commands(std::move(finding), make_room_commands(report), report.obstacle_to_room());
     }
   }
   finding.what += "If no space can be freed, delete keys, and remove the history with `make-room`.";
@@ -63,8 +63,8 @@ Finding puts_refused(const ClusterReport& report) {
 
 }  // namespace
 
-void look_at_disks(const ClusterReport& report, Findings& found) {
-  for (const MemberAnswer& answer : report.members) look_at_disk(answer, found);
+void diagnose_disks(const ClusterReport& report, Findings& found) {
+  for (const MemberAnswer& answer : report.members) diagnose_disk(answer, found);
   if (disks_refuse_puts(report)) found.push_back(puts_refused(report));
 }
 

@@ -7,7 +7,7 @@
 namespace etcdpp::ctl {
 namespace {
 
-void look_at_answering_endpoint(const ClusterReport& report, const EndpointAnswer& answer, Findings& found) {
+void diagnose_answering_endpoint(const ClusterReport& report, const EndpointAnswer& answer, Findings& found) {
   const etcdserverpb::ResponseHeader& header = answer.status->header();
   if (header.cluster_id() != report.cluster_id) {
     found.push_back({"other-cluster",
@@ -24,7 +24,7 @@ void look_at_answering_endpoint(const ClusterReport& report, const EndpointAnswe
   }
 }
 
-void look_at_silent_endpoint(const ClusterReport& report, const EndpointAnswer& answer, Findings& found) {
+void diagnose_silent_endpoint(const ClusterReport& report, const EndpointAnswer& answer, Findings& found) {
   const auto is_absent = [](const MemberAnswer& one) { return !one.speaks() && one.obstacle != Obstacle::kNotStarted; };
   const bool listed_members = report.lists_members();
   // It may be another name of a member that has a finding of its own.
@@ -54,7 +54,7 @@ Finding nobody_answers(const ClusterReport& report) {
 
 }  // namespace
 
-void look_at_endpoints(const ClusterReport& report, Findings& found) {
+void diagnose_endpoints(const ClusterReport& report, Findings& found) {
   const auto is_mute = [](const EndpointAnswer& answer) {
     return !answer.status && !is_about_access(answer.obstacle) && !shows_a_process(answer.obstacle) &&
            answer.obstacle != Obstacle::kGrpcProxy;
@@ -64,7 +64,7 @@ void look_at_endpoints(const ClusterReport& report, Findings& found) {
     const bool of_a_member = std::ranges::find(report.members, answer.url, &MemberAnswer::url) != report.members.end();
     const bool has_no_other_rule = !is_about_access(answer.obstacle) && answer.obstacle != Obstacle::kGrpcProxy;
     if (answer.status) {
-      look_at_answering_endpoint(report, answer, found);
+      diagnose_answering_endpoint(report, answer, found);
     } else if (answer.obstacle == Obstacle::kGrpcProxy && !report.lists_members()) {
       found.push_back({"endpoint-is-proxy",
                        {answer.endpoint},
@@ -72,7 +72,7 @@ void look_at_endpoints(const ClusterReport& report, Findings& found) {
                            " is a gRPC proxy, which hides the members, so they are not checked. Give the client URL of "
                            "a member with --endpoints."});
     } else if (has_no_other_rule && !of_a_member) {
-      look_at_silent_endpoint(report, answer, found);
+      diagnose_silent_endpoint(report, answer, found);
     }
   }
 }

@@ -10,27 +10,27 @@ namespace etcdpp::ctl {
 namespace {
 
 /// The members as far as the pages of the given endpoints name them. This is all that is known if nobody can log in.
-std::vector<MemberAnswer> members_on_pages(const std::vector<EndpointAnswer>& given) {
+std::vector<MemberAnswer> members_in_metrics(const std::vector<EndpointAnswer>& given) {
   std::vector<MemberAnswer> members;
   const auto add = [&](std::uint64_t id, const EndpointAnswer& answer) {
     if (std::ranges::any_of(members, [id](const MemberAnswer& known) { return known.member.id() == id; })) return;
     members.push_back({answer});
     members.back().member.set_id(id);
-    members.back().member.set_islearner(answer.page.learner);
+    members.back().member.set_islearner(answer.metrics.learner);
   };
   for (const EndpointAnswer& answer : given)
-    if (answer.page.id != 0) add(answer.page.id, answer);
+    if (answer.metrics.id != 0) add(answer.metrics.id, answer);
   for (const EndpointAnswer& answer : given)
-    for (const auto& [id, peer] : answer.page.peers)
+    for (const auto& [id, peer] : answer.metrics.peers)
       if (peer.member || peer.active) add(id, {.obstacle = Obstacle::kNoAddress});
   return members;
 }
 
 Findings apply_rules(const ClusterReport& report) {
   Findings found;
-  for (const auto rule : {look_at_access, look_at_endpoints, look_at_absence, look_at_leadership, look_at_links,
-                          look_at_clocks, look_at_certificates, look_at_keys, look_at_repairs, look_at_disks,
-                          look_at_quota, look_at_archives, look_at_members})
+  for (const auto rule : {diagnose_access, diagnose_endpoints, diagnose_absence, diagnose_leadership, diagnose_links,
+                          diagnose_clocks, diagnose_certificates, diagnose_keys, diagnose_repairs, diagnose_disks,
+                          diagnose_quota, diagnose_archives, diagnose_members})
     rule(report, found);
   std::ranges::stable_sort(found, {}, &Finding::id);
   return found;
@@ -41,7 +41,7 @@ Findings apply_rules(const ClusterReport& report) {
 std::vector<Finding> findings_of(const ClusterReport& report) {
   if (!report.members.empty()) return apply_rules(report);
   ClusterReport inferred = report;
-  inferred.members = members_on_pages(report.given);
+  inferred.members = members_in_metrics(report.given);
   inferred.members_inferred = true;
   Findings found = apply_rules(inferred);
   // A learner does not tell the members, and without them no cluster is known to be well.
@@ -59,29 +59,29 @@ std::vector<Finding> findings_of(const ClusterReport& report) {
 }
 
 bool is_lone_learner(const EndpointAnswer& answer) {
-  return answer.page.learner && !answer.page.starting && answer.obstacle == Obstacle::kRefusal;
+  return answer.metrics.learner && !answer.metrics.starting && answer.obstacle == Obstacle::kRefusal;
 }
 
 bool is_refused_to_peers(const ClusterReport& report, const MemberAnswer& answer) {
   return std::ranges::any_of(report.members, [&](const MemberAnswer& other) {
-    const auto peer = other.page.peers.find(answer.member.id());
-    return peer != other.page.peers.end() && peer->second.obstacle == Obstacle::kRefused;
+    const auto peer = other.metrics.peers.find(answer.member.id());
+    return peer != other.metrics.peers.end() && peer->second.obstacle == Obstacle::kRefused;
   });
 }
 
-std::string listed(const std::vector<std::string>& names) {
+std::string join_names(const std::vector<std::string>& names) {
   std::string text;
   for (std::size_t i = 0; i < names.size(); ++i)
     text += (i == 0 ? "" : i + 1 < names.size() ? ", " : " and ") + names[i];
   return text;
 }
 
-std::string seconds_text(std::int64_t seconds) {
+std::string format_seconds(std::int64_t seconds) {
   return go_duration(std::chrono::seconds(std::clamp<std::int64_t>(seconds, 0, 1'000'000'000)));
 }
 
-Finding offering(Finding finding, const std::vector<base::ShellCommand>& commands,
-                 const std::optional<std::string>& obstacle) {
+Finding with_commands(Finding finding, const std::vector<base::ShellCommand>& commands,
+                      const std::optional<std::string>& obstacle) {
   if (obstacle) {
     finding.what += " That is not possible yet: " + *obstacle + ".";
   } else {
@@ -90,7 +90,7 @@ Finding offering(Finding finding, const std::vector<base::ShellCommand>& command
   return finding;
 }
 
-std::vector<base::ShellCommand> room_commands(const ClusterReport& report) {
+std::vector<base::ShellCommand> make_room_commands(const ClusterReport& report) {
   return {report.command().word("make-room").word("--dry-run"), report.command().word("make-room")};
 }
 

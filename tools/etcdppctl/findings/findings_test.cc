@@ -37,9 +37,9 @@ MemberAnswer sound_member(std::uint64_t id) {
   status.set_dbsize(kMegabyte);
   status.set_dbsizeinuse(kMegabyte);
   status.set_dbsizequota(1000 * kMegabyte);
-  answer.page = {.program = "etcdpp", .id = id, .explains_itself = true, .has_leader = true, .leads = id == 1};
+  answer.metrics = {.program = "etcdpp", .id = id, .has_diagnostics = true, .has_leader = true, .leads = id == 1};
   for (const std::uint64_t peer : {1, 2, 3})
-    if (peer != id) answer.page.peers[peer] = {true, true, 0.1, kNone, "", 0};
+    if (peer != id) answer.metrics.peers[peer] = {true, true, 0.1, kNone, "", 0};
   answer.clock = ClockReading{0, 1};
   answer.read_error = "";
   answer.hash.emplace().set_hash(5);
@@ -71,7 +71,7 @@ void bar(Report& report, std::uint64_t id, Obstacle obstacle) {
 /// The other members do not get through to it.
 void cut(Report& report, std::uint64_t id, Obstacle obstacle) {
   for (MemberAnswer& answer : report.members)
-    if (answer.page.peers.contains(id)) answer.page.peers[id] = {true, false, 60, obstacle};
+    if (answer.metrics.peers.contains(id)) answer.metrics.peers[id] = {true, false, 60, obstacle};
 }
 
 void stop(Report& report, std::uint64_t id, Obstacle obstacle = kRefused) {
@@ -81,12 +81,12 @@ void stop(Report& report, std::uint64_t id, Obstacle obstacle = kRefused) {
 
 void lose_leader(MemberAnswer& answer) {
   if (answer.status) answer.status->set_leader(0);
-  answer.page.has_leader = answer.page.leads = false;
+  answer.metrics.has_leader = answer.metrics.leads = false;
   answer.read_error.reset();
 }
 
 /// The page is all that has come.
-void only_page(EndpointAnswer& answer, Obstacle obstacle) {
+void only_metrics(EndpointAnswer& answer, Obstacle obstacle) {
   answer.status.reset();
   answer.obstacle = obstacle;
   answer.error = words_of(obstacle);
@@ -114,15 +114,15 @@ void fill(Report& report, std::int64_t file, std::int64_t in_use, std::int64_t k
 }
 
 void make_etcd(MemberAnswer& answer) {
-  answer.page.program = "etcd";
-  answer.page.explains_itself = false;
-  for (auto& [id, peer] : answer.page.peers) peer = {.member = true, .active = peer.active};
+  answer.metrics.program = "etcd";
+  answer.metrics.has_diagnostics = false;
+  for (auto& [id, peer] : answer.metrics.peers) peer = {.member = true, .active = peer.active};
 }
 
 void certify(Report& report, CertificateFile file) {
   file.use = "peer";
   file.file = "/etc/m2.pem";
-  m(report, 2).page.certificates.push_back(std::move(file));
+  m(report, 2).metrics.certificates.push_back(std::move(file));
 }
 
 void refuse_puts(Report& report) {
@@ -172,8 +172,8 @@ std::vector<Trouble> troubles_of_access() {
        {{"removed-member"}, [](Report& r) { r.given[0].status->mutable_header()->set_member_id(9); }},
        {{"members-unknown"}, [](Report& r) { r.members.clear(); }},
        {{"members-unknown"},
-        [](Report& r) { r.members.clear(), only_page(r.given[0], kRefusal), r.given[0].page.learner = true; }},
-       {{"no-grpc"}, [](Report& r) { only_page(m(r, 3), kNoGrpc); }},
+        [](Report& r) { r.members.clear(), only_metrics(r.given[0], kRefusal), r.given[0].metrics.learner = true; }},
+       {{"no-grpc"}, [](Report& r) { only_metrics(m(r, 3), kNoGrpc); }},
        {{"wrong-client-url"}, [](Report& r) { m(r, 1).obstacle = kRefused; }}});
   return troubles;
 }
@@ -189,7 +189,7 @@ std::vector<Trouble> troubles_of_members() {
       {{"member-out-of-reach"}, [](Report& r) { bar(r, 3, kRefused), make_etcd(m(r, 1)), make_etcd(m(r, 2)); }},
       {{"member-out-of-reach", "member-out-of-reach"}, [](Report& r) { bar(r, 2, kUnreachable), bar(r, 3, kSilent); }},
       {{"member-hangs"},
-       [](Report& r) { make_etcd(m(r, 1)), stop(r, 3, kSilent), m(r, 1).page.peers[3].active = true; }},
+       [](Report& r) { make_etcd(m(r, 1)), stop(r, 3, kSilent), m(r, 1).metrics.peers[3].active = true; }},
       {{"member-hidden"}, [](Report& r) { bar(r, 3, kOtherMember); }},
       {{"member-never-started"}, [](Report& r) { bar(r, 3, kNotStarted), cut(r, 3, kRefused); }},
       {{"no-majority", "member-stopped", "member-stopped"},
@@ -197,26 +197,26 @@ std::vector<Trouble> troubles_of_members() {
       // Nobody can log in, so only the page of m1 is left.
       {{"no-majority", "member-stopped", "member-stopped", "member-not-serving"},
        [](Report& r) {
-         stop(r, 2), stop(r, 3), lose_leader(m(r, 1)), only_page(m(r, 1), kLoginWaits);
+         stop(r, 2), stop(r, 3), lose_leader(m(r, 1)), only_metrics(m(r, 1), kLoginWaits);
          r.given = {m(r, 1)};
          r.members.clear();
        }},
       {{"member-cut-off", "member-not-serving"},
        [](Report& r) {
-         cut(r, 2, kUnreachable), cut(r, 3, kUnreachable), lose_leader(m(r, 1)), only_page(m(r, 1), kLoginWaits);
+         cut(r, 2, kUnreachable), cut(r, 3, kUnreachable), lose_leader(m(r, 1)), only_metrics(m(r, 1), kLoginWaits);
          r.given = {m(r, 1)};
          r.members.clear();
        }},
       {{"peer-link", "member-cut-off", "member-not-serving"},
        [](Report& r) {
          cut(r, 2, kOwnCertificateRefused), cut(r, 3, kOwnCertificateRefused);
-         lose_leader(m(r, 1)), only_page(m(r, 1), kLoginWaits);
+         lose_leader(m(r, 1)), only_metrics(m(r, 1), kLoginWaits);
          r.given = {m(r, 1)};
          r.members.clear();
        }},
       {{"login-refused", "member-stopped"},
        [](Report& r) {
-         stop(r, 3), only_page(m(r, 1), kLoginRefused);
+         stop(r, 3), only_metrics(m(r, 1), kLoginRefused);
          r.given = {m(r, 1)};
          r.members.clear();
        }},
@@ -231,7 +231,7 @@ std::vector<Trouble> troubles_of_members() {
       {{"member-behind", "member-behind"},
        [](Report& r) { m(r, 1).status->set_raftindex(9000), m(r, 1).status->set_raftappliedindex(9000); }},
       {{"member-lists-differ"}, [](Report& r) { m(r, 3).members.emplace().add_members()->set_id(3); }},
-      {{"few-descriptors"}, [](Report& r) { m(r, 3).page.open_descriptors = m(r, 3).page.most_descriptors = 64; }},
+      {{"few-descriptors"}, [](Report& r) { m(r, 3).metrics.open_descriptors = m(r, 3).metrics.max_descriptors = 64; }},
       {{"learner-ready"},
        [](Report& r) { m(r, 3).member.set_islearner(true), m(r, 3).status->set_islearner(true), r.given = {m(r, 3)}; },
        {"ctl http://10.0.0.1:2379 member promote 3"}},
@@ -244,7 +244,7 @@ std::vector<Trouble> troubles_of_members() {
 
 std::vector<Trouble> troubles_of_time() {
   return {
-      {{"clock-differs"}, [](Report& r) { m(r, 1).page.peers[3].clock_ahead_seconds = 600; }},
+      {{"clock-differs"}, [](Report& r) { m(r, 1).metrics.peers[3].clock_ahead_seconds = 600; }},
       {{"clock-differs"}, [](Report& r) { std::ranges::for_each(r.members, make_etcd), m(r, 3).clock = {-600, 1}; }},
       {{}, [](Report& r) { std::ranges::for_each(r.members, make_etcd), m(r, 3).clock = {8, 6}; }},
       {{}, [](Report& r) { certify(r, {.end_seconds = kNow + 30 * kDay + 1}); }},
@@ -256,7 +256,9 @@ std::vector<Trouble> troubles_of_time() {
       {{"certificate-unsuitable"}, [](Report& r) { certify(r, {.flaws = {"no_client_auth"}}); }},
       // A wrong clock, here or at a member, does not make a certificate bad.
       {{"clock-differs"},
-       [](Report& r) { certify(r, {.flaws = {"not_yet_valid"}}), m(r, 1).page.peers[2].clock_ahead_seconds = -1e6; }},
+       [](Report& r) {
+         certify(r, {.flaws = {"not_yet_valid"}}), m(r, 1).metrics.peers[2].clock_ahead_seconds = -1e6;
+       }},
       {{},
        [](Report& r) {
          certify(r, {.end_seconds = kNow - kDay});
@@ -270,15 +272,17 @@ std::vector<Trouble> troubles_of_data() {
   const Texts replacement{"ctl http://10.0.0.3:2379 snapshot save diverged-3.db", "ctl given member replace m3"};
   const Texts hashes{"ctl http://10.0.0.1:2379 endpoint hashkv"}, disarm{"ctl given alarm disarm"};
   return {
-      {{"keys-differ"}, [](Report& r) { m(r, 3).page.diverged = true; }, replacement},
+      {{"keys-differ"}, [](Report& r) { m(r, 3).metrics.diverged = true; }, replacement},
       {{"keys-differ"}, [](Report& r) { m(r, 3).hash->set_hash(6); }, replacement},
       {{"keys-differ"},
-       [](Report& r) { m(r, 3).page.diverged = m(r, 3).page.knows_repairs = true; },
+       [](Report& r) { m(r, 3).metrics.diverged = m(r, 3).metrics.knows_repairs = true; },
        {replacement.front(), "ctl given member repair m3"}},
       {{"keys-differ"},
-       [](Report& r) { m(r, 3).page.diverged = true, m(r, 3).member.set_name("m 3"), only_page(m(r, 3), kRefusal); },
+       [](Report& r) {
+         m(r, 3).metrics.diverged = true, m(r, 3).member.set_name("m 3"), only_metrics(m(r, 3), kRefusal);
+       },
        {"ctl given member replace 'm 3' --dry-run", "ctl given member replace 'm 3'"}},
-      {{"member-stopped", "keys-differ"}, [](Report& r) { m(r, 3).page.diverged = true, stop(r, 2); }},
+      {{"member-stopped", "keys-differ"}, [](Report& r) { m(r, 3).metrics.diverged = true, stop(r, 2); }},
       // The revision and the applied index of one answer may be of different moments.
       {{}, [](Report& r) { m(r, 3).status->mutable_header()->set_revision(76); }},
       {{"keys-differ"},
@@ -294,10 +298,10 @@ std::vector<Trouble> troubles_of_data() {
        [](Report& r) { raise(r, "CORRUPT"), m(r, 3).hash->set_hash(6); },
        replacement},
 
-      {{"member-damaged"}, [](Report& r) { m(r, 3).page.scrub_found_damage = true; }},
-      {{"repair-running"}, [](Report& r) { m(r, 3).page.refilling = true, only_page(m(r, 3), kNoGrpc); }},
-      {{"archive-behind"}, [](Report& r) { m(r, 3).page.archive_lag_seconds = 90; }},
-      {{"disk-stalls"}, [](Report& r) { m(r, 3).page.commit_overdue_seconds = 9; }},
+      {{"member-damaged"}, [](Report& r) { m(r, 3).metrics.scrub_found_damage = true; }},
+      {{"repair-running"}, [](Report& r) { m(r, 3).metrics.refilling = true, only_metrics(m(r, 3), kNoGrpc); }},
+      {{"archive-behind"}, [](Report& r) { m(r, 3).metrics.archive_lag_seconds = 90; }},
+      {{"disk-stalls"}, [](Report& r) { m(r, 3).metrics.commit_overdue_seconds = 9; }},
       {{"disk-full", "disk-full", "disk-full", "puts-refused"}, [](Report& r) { refuse_puts(r), fill(r, 9, 9, 1); }},
       {{"disk-full", "disk-full", "disk-full", "puts-refused"},
        [](Report& r) { refuse_puts(r), fill(r, 700, 700, 1); },
@@ -437,11 +441,11 @@ TEST_CASE("findings: the member at fault is named, with the evidence") {
                               "that its certificate is "
                               "signed by an unknown authority."));
   CHECK(first([](Report& r) {
-          for (auto& [id, peer] : m(r, 2).page.peers) peer.obstacle = kNameNotFound;
+          for (auto& [id, peer] : m(r, 2).metrics.peers) peer.obstacle = kNameNotFound;
         }).subjects[0] == "m2");
   CHECK(first([](Report& r) {
           m(r, 1).clock = {600, 1};
-          for (auto& [id, peer] : m(r, 1).page.peers) peer.clock_ahead_seconds = -600;
+          for (auto& [id, peer] : m(r, 1).metrics.peers) peer.clock_ahead_seconds = -600;
         }).what.starts_with("The clock of m1 is 10m0s ahead of the others"));
   CHECK(first([](Report& r) { fill(r, 900, 900, 100); })
             .what.contains(
@@ -454,7 +458,7 @@ TEST_CASE("findings: only a member without any sign of life, or with wrong keys,
     return report.obstacle_to_replacement(m(report, 3)).value_or("none");
   };
   CHECK(obstacle([](Report& r) { stop(r, 3); }) == "none");
-  CHECK(obstacle([](Report& r) { m(r, 3).page.diverged = true; }) == "none");
+  CHECK(obstacle([](Report& r) { m(r, 3).metrics.diverged = true; }) == "none");
   CHECK(obstacle([](Report&) {}).starts_with("m3 answers at"));
   CHECK(obstacle([](Report& r) { bar(r, 3, kRefused); }).starts_with("m3 runs, because m1 hears it"));
   CHECK(obstacle([](Report& r) { stop(r, 3), cut(r, 3, kCertificateExpired); }).starts_with("m3 runs"));
@@ -464,10 +468,10 @@ TEST_CASE("findings: only a member without any sign of life, or with wrong keys,
 
 TEST_CASE("findings: what was not checked is said, with the reason") {
   const Texts notes = notes_of(with([](Report& r) {
-    m(r, 1).page = {};
-    m(r, 1).page_error = "HTTP status 404";
+    m(r, 1).metrics = {};
+    m(r, 1).metrics_error = "HTTP status 404";
     make_etcd(m(r, 2));
-    m(r, 3).page.last_repair_seconds = kNow - kDay;
+    m(r, 3).metrics.last_repair_seconds = kNow - kDay;
     m(r, 3).hash.reset();
     m(r, 3).hash_error = "it is denied";
   }));

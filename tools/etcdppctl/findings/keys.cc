@@ -33,7 +33,7 @@ Finding wrong_keys(const ClusterReport& report, const MemberAnswer& answer) {
       {answer.subject()},
       fmt::format("The keys of {} differ from those of a majority, {}. ", answer.title(),
                   answer.diverged() ? "so it refuses all clients" : "and it still serves them to its clients")};
-  const bool refills = answer.page.knows_repairs;
+  const bool refills = answer.metrics.knows_repairs;
   const bool gives_snapshot = answer.status && !answer.without_login;
   finding.what +=
       fmt::format("It may have writes that the others lack, so {}. Then {}.",
@@ -46,7 +46,7 @@ Finding wrong_keys(const ClusterReport& report, const MemberAnswer& answer) {
           ? report.command_at({answer.endpoint}).word("snapshot").word("save").word("diverged-" + hex(id) + ".db")
       : refills ? hash_command(report)
                 : base::ShellCommand(cure).word("--dry-run");
-  return offering(std::move(finding), {first, cure}, report.obstacle_to_replacement(answer));
+  return with_commands(std::move(finding), {first, cure}, report.obstacle_to_replacement(answer));
 }
 
 Finding corruption_alarm(const ClusterReport& report, std::uint64_t named) {
@@ -63,17 +63,17 @@ Finding corruption_alarm(const ClusterReport& report, std::uint64_t named) {
   }
   if (report.hashes_compared()) {
     finding.what += "But the keys of all voting members are equal now. Clear the alarm.";
-    return offering(std::move(finding), {disarm}, report.obstacle_to_changes());
+    return with_commands(std::move(finding), {disarm}, report.obstacle_to_changes());
   }
   finding.what +=
       "The keys of all voting members could not be compared. If their hashes are equal, clear the alarm with `alarm "
       "disarm`. Otherwise stop and replace the member that differs from a majority.";
-  return offering(std::move(finding), {hash_command(report)}, std::nullopt);
+  return with_commands(std::move(finding), {hash_command(report)}, std::nullopt);
 }
 
 }  // namespace
 
-void look_at_keys(const ClusterReport& report, Findings& found) {
+void diagnose_keys(const ClusterReport& report, Findings& found) {
   for (const MemberAnswer& answer : report.members)
     if (report.has_wrong_keys(answer)) found.push_back(wrong_keys(report, answer));
   if (report.dissent().undecided)

@@ -19,7 +19,7 @@ Finding no_majority(const ClusterReport& report, const std::vector<const MemberA
                       "write. {} {}; the cluster then goes on by itself. Only if data directories or machines are lost "
                       "for good, read `{}`.",
                       stopped ? "" : ", as far as can be seen from here", report.voters() - missing.size(),
-                      report.voters(), report.needed(), stopped ? "Start" : "Bring back", listed(subjects),
+                      report.voters(), report.needed(), stopped ? "Start" : "Bring back", join_names(subjects),
                       base::ShellCommand(report.program).word("recover").word("--help").text())};
 }
 
@@ -31,8 +31,8 @@ bool were_tried(const ClusterReport& report, const std::vector<const MemberAnswe
 }
 
 bool hears_too_few(const ClusterReport& report, const MemberAnswer& answer) {
-  const auto heard = [&](const MemberAnswer& other) { return answer.page.hears(other.member.id()); };
-  return answer.page.explains_itself &&
+  const auto heard = [&](const MemberAnswer& other) { return answer.metrics.hears(other.member.id()); };
+  return answer.metrics.has_diagnostics &&
          static_cast<std::size_t>(std::ranges::count_if(report.members, heard)) + 1 < report.needed();
 }
 
@@ -44,9 +44,9 @@ Finding alone(const MemberAnswer& answer) {
               "them, or they do not run. Check its network, and give the endpoints of all members to tell which."};
 }
 
-void look_at_follower(const ClusterReport& report, const MemberAnswer& answer, Findings& found) {
+void diagnose_follower(const ClusterReport& report, const MemberAnswer& answer, Findings& found) {
   const bool follows = answer.status ? answer.status->leader() == report.leader() : answer.has_leader();
-  if (!answer.speaks() || follows || answer.page.starting || answer.page.refilling) return;
+  if (!answer.speaks() || follows || answer.metrics.starting || answer.metrics.refilling) return;
   const MemberAnswer* const leader = report.find(report.leader());
   found.push_back({"member-cut-off",
                    {answer.subject()},
@@ -58,7 +58,7 @@ void look_at_follower(const ClusterReport& report, const MemberAnswer& answer, F
 
 }  // namespace
 
-void look_at_leadership(const ClusterReport& report, Findings& found) {
+void diagnose_leadership(const ClusterReport& report, Findings& found) {
   if (std::ranges::none_of(report.members, &MemberAnswer::speaks)) return;
   std::vector<const MemberAnswer*> missing;
   for (const MemberAnswer& answer : report.members)
@@ -67,7 +67,7 @@ void look_at_leadership(const ClusterReport& report, Findings& found) {
   if (too_few && !missing.empty() && !report.shows_majority())
     return found.push_back(were_tried(report, missing) ? no_majority(report, missing) : alone(report.members.front()));
   if (std::ranges::any_of(report.members, &MemberAnswer::has_leader)) {
-    for (const MemberAnswer& answer : report.members) look_at_follower(report, answer, found);
+    for (const MemberAnswer& answer : report.members) diagnose_follower(report, answer, found);
     return;
   }
   const auto speaking = static_cast<std::size_t>(std::ranges::count_if(

@@ -23,10 +23,10 @@ std::vector<BrokenLink> broken_links(const ClusterReport& report) {
   std::vector<BrokenLink> links;
   for (const MemberAnswer& from : report.members) {
     for (const MemberAnswer& to : report.members) {
-      if (&from == &to || from.page.id == 0) continue;
-      const auto peer = from.page.peers.find(to.member.id());
-      const PeerFacts facts = peer == from.page.peers.end() ? PeerFacts() : peer->second;
-      const bool broken = from.page.explains_itself ? facts.obstacle != Obstacle::kNone : !facts.active;
+      if (&from == &to || from.metrics.id == 0) continue;
+      const auto peer = from.metrics.peers.find(to.member.id());
+      const PeerFacts facts = peer == from.metrics.peers.end() ? PeerFacts() : peer->second;
+      const bool broken = from.metrics.has_diagnostics ? facts.obstacle != Obstacle::kNone : !facts.active;
       const bool telling = facts.obstacle == Obstacle::kNameNotFound && to.obstacle != Obstacle::kRefused;
       if (broken && (report.runs(to) || telling)) links.push_back({&from, &to, facts});
     }
@@ -96,7 +96,7 @@ int weight_of(const BrokenLink& link) {
 
 }  // namespace
 
-void look_at_links(const ClusterReport& report, Findings& found) {
+void diagnose_links(const ClusterReport& report, Findings& found) {
   for (std::vector<BrokenLink> links = broken_links(report); !links.empty();) {
     const MemberAnswer* const centre = centre_of(links);
     std::vector<std::string> others;
@@ -107,8 +107,9 @@ void look_at_links(const ClusterReport& report, Findings& found) {
       if (std::ranges::find(others, other) == others.end()) others.push_back(other);
       if (!clearest || weight_of(link) > weight_of(*clearest)) clearest = &link;
     }
-    const std::string what = fmt::format("{} has a broken connection with {}: {}. {}", centre->title(), listed(others),
-                                         evidence_of(*clearest), advice_for_link(clearest->facts.obstacle));
+    const std::string what =
+        fmt::format("{} has a broken connection with {}: {}. {}", centre->title(), join_names(others),
+                    evidence_of(*clearest), advice_for_link(clearest->facts.obstacle));
     others.insert(others.begin(), centre->subject());
     found.push_back({"peer-link", others, what});
     std::erase_if(links, [centre](const BrokenLink& link) { return link.touches(centre); });

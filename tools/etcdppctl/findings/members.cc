@@ -13,7 +13,7 @@ namespace {
 /// A follower that is further behind than this may soon need the whole database.
 constexpr std::uint64_t kFarBehind = 5000;
 
-void look_at_service(const ClusterReport& report, const MemberAnswer& answer, Findings& found) {
+void diagnose_service(const ClusterReport& report, const MemberAnswer& answer, Findings& found) {
   const etcdserverpb::StatusResponse& status = *answer.status;
   const auto add = [&](FindingId id, const std::string& words) {
     found.push_back({id, {answer.subject()}, answer.title() + " " + words});
@@ -33,7 +33,7 @@ void look_at_service(const ClusterReport& report, const MemberAnswer& answer, Fi
       add("member-error", "reports: " + error + ".");
 }
 
-void look_at_progress(const ClusterReport& report, const MemberAnswer& answer, Findings& found) {
+void diagnose_progress(const ClusterReport& report, const MemberAnswer& answer, Findings& found) {
   const etcdserverpb::StatusResponse& status = *answer.status;
   std::uint64_t newest = 0;
   for (const MemberAnswer& other : report.members)
@@ -43,29 +43,30 @@ void look_at_progress(const ClusterReport& report, const MemberAnswer& answer, F
     found.push_back({"member-behind",
                      {answer.subject()},
                      fmt::format("{} is {} entries behind. {}", answer.title(), behind,
-                                 answer.page.installs_snapshot ? "It is installing the leader's database, so wait."
-                                                               : "Look at its disk and its network.")});
+                                 answer.metrics.installs_snapshot ? "It is installing the leader's database, so wait."
+                                                                  : "Look at its disk and its network.")});
   // The leader promotes a learner that has nine tenths of its log.
   if (status.islearner() && status.leader() != 0 && behind < kFarBehind / 10 && behind <= newest / 10 &&
       !report.has_wrong_keys(answer) && report.lists_members())
-    found.push_back(offering({"learner-ready",
-                              {answer.subject()},
-                              answer.title() + " is a learner and has caught up. It votes when it is promoted."},
-                             {report.command().word("member").word("promote").word(hex(answer.member.id()))},
-                             report.obstacle_to_changes()));
+    found.push_back(with_commands({"learner-ready",
+                                   {answer.subject()},
+                                   answer.title() + " is a learner and has caught up. It votes when it is promoted."},
+                                  {report.command().word("member").word("promote").word(hex(answer.member.id()))},
+                                  report.obstacle_to_changes()));
 }
 
-void look_at_descriptors(const MemberAnswer& answer, Findings& found) {
-  const PageFacts& page = answer.page;
-  if (page.most_descriptors <= 0 || page.open_descriptors < page.most_descriptors - page.most_descriptors / 10) return;
+void diagnose_descriptors(const MemberAnswer& answer, Findings& found) {
+  const ScrapedMetrics& metrics = answer.metrics;
+  if (metrics.max_descriptors <= 0 || metrics.open_descriptors < metrics.max_descriptors - metrics.max_descriptors / 10)
+    return;
   found.push_back({"few-descriptors",
                    {answer.subject()},
                    fmt::format("{} uses {} of its {} file descriptors, and at the limit it takes no connections. Raise "
                                "the limit (LimitNOFILE), or find the client that keeps so many open.",
-                               answer.title(), page.open_descriptors, page.most_descriptors)});
+                               answer.title(), metrics.open_descriptors, metrics.max_descriptors)});
 }
 
-void look_at_member_lists(const ClusterReport& report, Findings& found) {
+void diagnose_member_lists(const ClusterReport& report, Findings& found) {
   std::map<std::uint64_t, bool> newest;
   for (const MemberAnswer& answer : report.members) newest[answer.member.id()] = answer.member.islearner();
   for (const MemberAnswer& answer : report.members)
@@ -76,7 +77,7 @@ void look_at_member_lists(const ClusterReport& report, Findings& found) {
                                         "catch up, stop and replace it, because it counts another majority."});
 }
 
-void look_at_versions(const ClusterReport& report, Findings& found) {
+void diagnose_versions(const ClusterReport& report, Findings& found) {
   std::set<std::string> versions;
   std::optional<std::string> target;
   for (const MemberAnswer& answer : report.members) {
@@ -85,11 +86,11 @@ void look_at_versions(const ClusterReport& report, Findings& found) {
     if (answer.status->downgradeinfo().enabled()) target = answer.status->downgradeinfo().targetversion();
   }
   if (target)
-    found.push_back(offering({"downgrade-enabled",
-                              {},
-                              "The cluster is prepared for members of version " + *target +
-                                  ". If you do not want to replace members by older ones, cancel that."},
-                             {report.command().word("downgrade").word("cancel")}, report.obstacle_to_changes()));
+    found.push_back(with_commands({"downgrade-enabled",
+                                   {},
+                                   "The cluster is prepared for members of version " + *target +
+                                       ". If you do not want to replace members by older ones, cancel that."},
+                                  {report.command().word("downgrade").word("cancel")}, report.obstacle_to_changes()));
   if (versions.size() > 1)
     found.push_back({"versions-differ",
                      {},
@@ -100,15 +101,15 @@ void look_at_versions(const ClusterReport& report, Findings& found) {
 
 }  // namespace
 
-void look_at_members(const ClusterReport& report, Findings& found) {
+void diagnose_members(const ClusterReport& report, Findings& found) {
   for (const MemberAnswer& answer : report.members) {
-    look_at_descriptors(answer, found);
+    diagnose_descriptors(answer, found);
     if (!answer.status) continue;
-    look_at_service(report, answer, found);
-    look_at_progress(report, answer, found);
+    diagnose_service(report, answer, found);
+    diagnose_progress(report, answer, found);
   }
-  look_at_member_lists(report, found);
-  look_at_versions(report, found);
+  diagnose_member_lists(report, found);
+  diagnose_versions(report, found);
 }
 
 }  // namespace etcdpp::ctl

@@ -17,19 +17,20 @@ Finding alarm_left(const ClusterReport& report) {
     if (const MemberAnswer* member = report.find(alarm.memberid()); member && alarm.alarm() == etcdserverpb::NOSPACE)
       subjects.push_back(member->subject());
   const bool all_answer = report.answering_voters() == report.voters();
-  return offering({"alarm-left", subjects,
-                   fmt::format("The alarm NOSPACE is still raised, so the cluster refuses writes, although all members "
-                               "{}have room under their quotas. Clear it.",
-                               all_answer ? "" : "that answer ")},
-                  {report.command().word("alarm").word("disarm")},
-                  // The command clears all alarms.
-                  report.has_alarm(etcdserverpb::CORRUPT) ? report.obstacle_to_room() : report.obstacle_to_changes());
+  return with_commands(
+      {"alarm-left", subjects,
+       fmt::format("The alarm NOSPACE is still raised, so the cluster refuses writes, although all members "
+                   "{}have room under their quotas. Clear it.",
+                   all_answer ? "" : "that answer ")},
+      {report.command().word("alarm").word("disarm")},
+      // The command clears all alarms.
+      report.has_alarm(etcdserverpb::CORRUPT) ? report.obstacle_to_room() : report.obstacle_to_changes());
 }
 
 /// A member that has room only because its quota is larger than those of the members that lack it, or null.
 const MemberAnswer* member_with_larger_quota(const ClusterReport& report, const SpaceVerdict& verdict) {
   const auto found = std::ranges::find_if(report.members, [&](const MemberAnswer& answer) {
-    return answer.status && std::ranges::all_of(verdict.short_of_room, [&](const MemberAnswer* tight) {
+    return answer.status && std::ranges::all_of(verdict.short_of_space, [&](const MemberAnswer* tight) {
              return quota_of(*tight) > 0 && (quota_of(answer) > quota_of(*tight) || quota_of(answer) < 0);
            });
   });
@@ -40,25 +41,25 @@ const MemberAnswer* member_with_larger_quota(const ClusterReport& report, const 
 Finding with_defragmentation(const ClusterReport& report, const SpaceVerdict& verdict, Finding finding) {
   std::vector<base::ShellCommand> commands;
   std::optional<std::string> obstacle = report.obstacle_to_room();
-  for (const MemberAnswer* answer : verdict.short_of_room) {
+  for (const MemberAnswer* answer : verdict.short_of_space) {
     commands.push_back(report.command_at({answer->endpoint}).word("defrag"));
     if (answer->member.islearner()) obstacle = answer->title() + " is a learner, so promote it, or add it anew";
   }
   if (report.has_alarm(etcdserverpb::NOSPACE)) commands.push_back(report.command().word("alarm").word("disarm"));
-  return offering(std::move(finding), commands, obstacle);
+  return with_commands(std::move(finding), commands, obstacle);
 }
 
 Finding short_of_quota(const ClusterReport& report, const SpaceVerdict& verdict) {
   const bool alarm = report.has_alarm(etcdserverpb::NOSPACE);
   std::vector<std::string> subjects;
-  subjects.reserve(verdict.short_of_room.size());
-  for (const MemberAnswer* answer : verdict.short_of_room) subjects.push_back(answer->subject());
+  subjects.reserve(verdict.short_of_space.size());
+  for (const MemberAnswer* answer : verdict.short_of_space) subjects.push_back(answer->subject());
   const auto finding = [&](FindingId id, std::string_view cause, std::string_view advice) -> Finding {
     return {id, subjects,
-            fmt::format("{} the quota of {}{}. {} {}", cause, listed(subjects),
+            fmt::format("{} the quota of {}{}. {} {}", cause, join_names(subjects),
                         alarm ? ", so the whole cluster refuses writes (alarm NOSPACE)"
                               : " soon. At the limit, the whole cluster refuses writes",
-                        space_text(report, *verdict.short_of_room.front()), advice)};
+                        space_text(report, *verdict.short_of_space.front()), advice)};
   };
   if (verdict.remedy == Remedy::kDefragment)
     return with_defragmentation(
@@ -72,19 +73,21 @@ Finding short_of_quota(const ClusterReport& report, const SpaceVerdict& verdict)
     return finding("quota-keys", "Present keys fill",
                    "Start the members with a larger --quota-backend-bytes, or delete keys. Then run `status` again.");
   if (verdict.remedy == Remedy::kCompact)
-    return offering(finding("quota-history", "The history fills",
-                            "If clients need old revisions, start the members with a larger --quota-backend-bytes. "
-                            "Otherwise remove the history; --auto-compaction-retention then keeps it short."),
-                    room_commands(report), report.obstacle_to_room());
+    return with_commands(
+        finding("quota-history", "The history fills",
+                "If clients need old revisions, start the members with a larger --quota-backend-bytes. "
+                "Otherwise remove the history; --auto-compaction-retention then keeps it short."),
+        make_room_commands(report), report.obstacle_to_room());
   Finding unexplained = finding("quota-unexplained", "Keys or history fill",
                                 "A dry run of `make-room` as root takes the time to tell which. Repeat it without "
                                 "--dry-run if you agree with its steps.");
-  return offering(std::move(unexplained), {room_commands(report).front()}, report.obstacle_to_room());
+  return with_commands(std::move(unexplained), {make_room_commands(report).front()}, report.obstacle_to_room());
 }
 
-void look_at_free_pages(const ClusterReport& report, const MemberAnswer& answer, Findings& found) {
+void diagnose_free_pages(const ClusterReport& report, const MemberAnswer& answer, Findings& found) {
   const std::int64_t size = answer.status->dbsize(), in_use = std::max<std::int64_t>(answer.status->dbsizeinuse(), 0);
-  if (answer.member.islearner() || answer.page.disk_full || size <= kWorthDefragmentation || in_use >= size / 2) return;
+  if (answer.member.islearner() || answer.metrics.disk_full || size <= kWorthDefragmentation || in_use >= size / 2)
+    return;
   found.push_back({"fragmented",
                    {answer.subject()},
                    fmt::format("More than half of the database of {} is free space ({}).", answer.title(),
@@ -94,12 +97,12 @@ void look_at_free_pages(const ClusterReport& report, const MemberAnswer& answer,
 
 }  // namespace
 
-void look_at_quota(const ClusterReport& report, Findings& found) {
+void diagnose_quota(const ClusterReport& report, Findings& found) {
   const SpaceVerdict verdict = judge_space(report);
   if (verdict.remedy != Remedy::kNone) return found.push_back(short_of_quota(report, verdict));
   if (report.has_alarm(etcdserverpb::NOSPACE)) found.push_back(alarm_left(report));
   for (const MemberAnswer& answer : report.members)
-    if (answer.status) look_at_free_pages(report, answer, found);
+    if (answer.status) diagnose_free_pages(report, answer, found);
 }
 
 }  // namespace etcdpp::ctl

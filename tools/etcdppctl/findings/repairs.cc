@@ -8,8 +8,8 @@ namespace {
 Finding running_repair(const ClusterReport& report, const MemberAnswer& answer) {
   const MemberAnswer* const leader = report.find(report.leader());
   std::string progress = "It waits for a leader, which the other members must elect without it";
-  if (answer.page.refilled_bytes > 0) {
-    progress = size_text(answer.page.refilled_bytes) +
+  if (answer.metrics.refilled_bytes > 0) {
+    progress = size_text(answer.metrics.refilled_bytes) +
                (leader && leader->status ? " of about " + size_text(leader->status->dbsizeinuse()) : "") +
                " have arrived from the leader";
   } else if (report.shows_majority()) {
@@ -27,16 +27,16 @@ Finding damaged_files(const MemberAnswer& answer) {
           {answer.subject()},
           fmt::format("The files of {} are damaged{}. Its log says where, and what to do. Unless --self-repair is off, "
                       "it repairs itself when the other members are a sound majority. Check its disk.",
-                      answer.title(), answer.page.scrub_found_damage ? ", as its scrub has found" : "")};
+                      answer.title(), answer.metrics.scrub_found_damage ? ", as its scrub has found" : "")};
 }
 
 }  // namespace
 
-void look_at_repairs(const ClusterReport& report, Findings& found) {
+void diagnose_repairs(const ClusterReport& report, Findings& found) {
   for (const MemberAnswer& answer : report.members) {
-    if (answer.page.refilling) {
+    if (answer.metrics.refilling) {
       found.push_back(running_repair(report, answer));
-    } else if (answer.page.awaits_repair || answer.page.scrub_found_damage) {
+    } else if (answer.metrics.awaits_repair || answer.metrics.scrub_found_damage) {
       found.push_back(damaged_files(answer));
     }
   }

@@ -14,44 +14,44 @@ namespace etcdpp::ctl {
 using Findings = std::vector<Finding>;
 
 /// What keeps this program from an address at which something answers: names, TLS, logins, proxies.
-void look_at_access(const ClusterReport& report, Findings& found);
+void diagnose_access(const ClusterReport& report, Findings& found);
 /// Given endpoints that are silent, or are not of this cluster.
-void look_at_endpoints(const ClusterReport& report, Findings& found);
+void diagnose_endpoints(const ClusterReport& report, Findings& found);
 /// Members that do not answer.
-void look_at_absence(const ClusterReport& report, Findings& found);
+void diagnose_absence(const ClusterReport& report, Findings& found);
 /// A missing majority or leader, and members that do not follow the leader.
-void look_at_leadership(const ClusterReport& report, Findings& found);
+void diagnose_leadership(const ClusterReport& report, Findings& found);
 /// Members that run, and cannot reach each other.
-void look_at_links(const ClusterReport& report, Findings& found);
-void look_at_clocks(const ClusterReport& report, Findings& found);
+void diagnose_links(const ClusterReport& report, Findings& found);
+void diagnose_clocks(const ClusterReport& report, Findings& found);
 /// What the members say about their own certificates.
-void look_at_certificates(const ClusterReport& report, Findings& found);
+void diagnose_certificates(const ClusterReport& report, Findings& found);
 /// Members whose keys differ, and the alarm CORRUPT.
-void look_at_keys(const ClusterReport& report, Findings& found);
+void diagnose_keys(const ClusterReport& report, Findings& found);
 /// Damaged files, and refills.
-void look_at_repairs(const ClusterReport& report, Findings& found);
-void look_at_disks(const ClusterReport& report, Findings& found);
-void look_at_quota(const ClusterReport& report, Findings& found);
-void look_at_archives(const ClusterReport& report, Findings& found);
+void diagnose_repairs(const ClusterReport& report, Findings& found);
+void diagnose_disks(const ClusterReport& report, Findings& found);
+void diagnose_quota(const ClusterReport& report, Findings& found);
+void diagnose_archives(const ClusterReport& report, Findings& found);
 /// What else the status of a member shows: its progress, its list of members, its version.
-void look_at_members(const ClusterReport& report, Findings& found);
+void diagnose_members(const ClusterReport& report, Findings& found);
 
 // The rules share the following.
 
 /// Whether it is a learner that has refused the login, for which no other member had a token.
 bool is_lone_learner(const EndpointAnswer& answer);
-/// Whether look_at_access() has a finding for it.
+/// Whether diagnose_access() has a finding for it.
 bool is_about_access(Obstacle obstacle);
 /// Whether a member reports that nothing listens at this one's peer URL.
 bool is_refused_to_peers(const ClusterReport& report, const MemberAnswer& answer);
 /// "a", "a and b", "a, b and c".
-std::string listed(const std::vector<std::string>& names);
+std::string join_names(const std::vector<std::string>& names);
 /// "1m30s". A member may tell any number, so it is kept between 0 and some decades.
-std::string seconds_text(std::int64_t seconds);
+std::string format_seconds(std::int64_t seconds);
 /// The finding with its commands or, if they cannot run yet, with the reason.
-Finding offering(Finding finding, const std::vector<base::ShellCommand>& commands,
-                 const std::optional<std::string>& obstacle);
+Finding with_commands(Finding finding, const std::vector<base::ShellCommand>& commands,
+                      const std::optional<std::string>& obstacle);
 /// The commands that remove the history: a dry run, and the real one.
-std::vector<base::ShellCommand> room_commands(const ClusterReport& report);
+std::vector<base::ShellCommand> make_room_commands(const ClusterReport& report);
 
 }  // namespace etcdpp::ctl

@@ -17,7 +17,7 @@ std::int64_t largest_key_bytes(const ClusterReport& report) {
   return report.keys ? report.keys->largest_bytes : 0;
 }
 
-bool has_ample_room(const ClusterReport& report, std::int64_t bytes, std::int64_t quota) {
+bool has_ample_space(const ClusterReport& report, std::int64_t bytes, std::int64_t quota) {
   return quota <= 0 || bytes <= quota - std::max(quota / 5, largest_key_bytes(report));
 }
 
@@ -26,13 +26,13 @@ bool has_ample_room(const ClusterReport& report, std::int64_t bytes, std::int64_
 std::int64_t present_bytes(const ClusterReport& report, const MemberAnswer& answer) {
   constexpr std::int64_t kMaxSlackFactor = 4;
   const std::int64_t rest = answer.status->dbsizeinuse() - history_bytes(report, answer);
-  if (answer.page.program == "etcdpp" || report.keys->has_history || !report.keys->error.empty()) return rest;
+  if (answer.metrics.program == "etcdpp" || report.keys->has_history || !report.keys->error.empty()) return rest;
   return std::min(rest, kMaxSlackFactor * report.keys->bytes);
 }
 
-using RoomTest = bool (*)(const ClusterReport&, std::int64_t bytes, std::int64_t quota);
+using SpaceTest = bool (*)(const ClusterReport&, std::int64_t bytes, std::int64_t quota);
 
-Remedy mildest_remedy(const ClusterReport& report, const MemberAnswer& answer, RoomTest is_enough) {
+Remedy mildest_remedy(const ClusterReport& report, const MemberAnswer& answer, SpaceTest is_enough) {
   const std::int64_t quota = quota_of(answer), in_use = answer.status->dbsizeinuse();
   if (quota == 0 && report.has_alarm(etcdserverpb::NOSPACE)) return Remedy::kUnknown;
   if (is_enough(report, counted_bytes(answer), quota)) return Remedy::kNone;
@@ -43,12 +43,12 @@ Remedy mildest_remedy(const ClusterReport& report, const MemberAnswer& answer, R
   return report.keys->error.empty() ? Remedy::kCompact : Remedy::kUnknown;
 }
 
-SpaceVerdict verdict_by(const ClusterReport& report, RoomTest is_enough) {
+SpaceVerdict verdict_by(const ClusterReport& report, SpaceTest is_enough) {
   SpaceVerdict verdict;
   for (const MemberAnswer& answer : report.members) {
     const Remedy remedy = answer.status ? mildest_remedy(report, answer, is_enough) : Remedy::kNone;
     if (remedy == Remedy::kNone) continue;
-    std::vector<const MemberAnswer*>& members = verdict.short_of_room;
+    std::vector<const MemberAnswer*>& members = verdict.short_of_space;
     members.insert(remedy > verdict.remedy ? members.begin() : members.end(), &answer);
     verdict.remedy = std::max(verdict.remedy, remedy);
   }
@@ -70,18 +70,18 @@ std::string contents_text(const ClusterReport& report, const MemberAnswer& answe
     prefixes.push_back(fmt::format("{} ({})", go_quote(one.prefix), size_text(one.bytes)));
   if (prefixes.empty()) return text;
   return fmt::format("{} The largest {} {}.", text, prefixes.size() == 1 ? "prefix is" : "prefixes are",
-                     listed(prefixes));
+                     join_names(prefixes));
 }
 
 }  // namespace
 
 std::int64_t quota_of(const MemberAnswer& answer) {
   // The status of etcd has it since 3.6.
-  return answer.status->dbsizequota() != 0 ? answer.status->dbsizequota() : answer.page.quota_bytes;
+  return answer.status->dbsizequota() != 0 ? answer.status->dbsizequota() : answer.metrics.quota_bytes;
 }
 
 std::int64_t counted_bytes(const MemberAnswer& answer) {
-  return answer.page.program == "etcdpp" ? answer.status->dbsizeinuse() : answer.status->dbsize();
+  return answer.metrics.program == "etcdpp" ? answer.status->dbsizeinuse() : answer.status->dbsize();
 }
 
 std::int64_t history_bytes(const ClusterReport& report, const MemberAnswer& answer) {
@@ -99,7 +99,7 @@ bool takes_writes(const ClusterReport& report, std::int64_t bytes, std::int64_t 
 }
 
 SpaceVerdict judge_space(const ClusterReport& report) {
-  SpaceVerdict verdict = verdict_by(report, has_ample_room);
+  SpaceVerdict verdict = verdict_by(report, has_ample_space);
   if (verdict.remedy == Remedy::kFewerKeys && report.has_alarm(etcdserverpb::NOSPACE))
     return verdict_by(report, takes_writes);
   return verdict;
@@ -107,7 +107,7 @@ SpaceVerdict judge_space(const ClusterReport& report) {
 
 bool disks_refuse_puts(const ClusterReport& report) {
   return std::ranges::any_of(report.members, [](const MemberAnswer& answer) {
-    return answer.status ? refuses_puts(*answer.status) : answer.page.refuses_puts;
+    return answer.status ? refuses_puts(*answer.status) : answer.metrics.refuses_puts;
   });
 }
 
@@ -118,7 +118,7 @@ bool is_short_of_space(const ClusterReport& report) {
 
 std::string space_text(const ClusterReport& report, const MemberAnswer& answer) {
   const std::int64_t quota = quota_of(answer), size = answer.status->dbsize(), in_use = answer.status->dbsizeinuse();
-  const std::optional<std::int64_t>& free = answer.page.disk_free_bytes;
+  const std::optional<std::int64_t>& free = answer.metrics.disk_free_bytes;
   return fmt::format("The database of {} has {}, of which {} are in use{}{}.{}", answer.title(), size_text(size),
                      size_text(in_use), quota > 0 ? "; its quota is " + size_text(quota) : "",
                      free ? "; its disk has " + size_text(*free) + " free" : "", contents_text(report, answer));

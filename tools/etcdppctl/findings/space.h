@@ -22,7 +22,7 @@ enum class Remedy {
 struct SpaceVerdict {
   Remedy remedy = Remedy::kNone;
   /// The members that lack room under their quotas. The one that needs the hardest step comes first.
-  std::vector<const MemberAnswer*> short_of_room{};
+  std::vector<const MemberAnswer*> short_of_space{};
 };
 
 /// A member lacks room if less than a fifth of its quota is free, or too little for the largest key. If no step frees

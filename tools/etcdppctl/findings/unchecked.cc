@@ -12,24 +12,24 @@
 namespace etcdpp::ctl {
 namespace {
 
-void note_pages(const ClusterReport& report, std::vector<std::string>& notes) {
+void note_missing_metrics(const ClusterReport& report, std::vector<std::string>& notes) {
   std::vector<std::string> of_etcd, older;
   for (const MemberAnswer& answer : report.members) {
     if (!answer.status) continue;
-    if (answer.page.id == 0) {
+    if (answer.metrics.id == 0) {
       notes.push_back(fmt::format(
           "The certificates, the clock and the connections of {} are not checked, because its page /metrics cannot be "
           "read: {}.",
-          answer.title(), answer.page_error));
-    } else if (!answer.page.explains_itself) {
-      (answer.page.program == "etcd" ? of_etcd : older).push_back(answer.title());
+          answer.title(), answer.metrics_error));
+    } else if (!answer.metrics.has_diagnostics) {
+      (answer.metrics.program == "etcd" ? of_etcd : older).push_back(answer.title());
     }
   }
   if (!of_etcd.empty())
-    notes.push_back("The disks and the certificate files of " + listed(of_etcd) +
+    notes.push_back("The disks and the certificate files of " + join_names(of_etcd) +
                     " are not checked, because etcd does not report them.");
   if (!older.empty())
-    notes.push_back("Whether the certificates of " + listed(older) +
+    notes.push_back("Whether the certificates of " + join_names(older) +
                     " are suitable is not checked, because that release does not report it.");
 }
 
@@ -46,10 +46,10 @@ void note_hashes(const ClusterReport& report, std::vector<std::string>& notes) {
 void note_repairs(const ClusterReport& report, std::vector<std::string>& notes) {
   constexpr std::int64_t kHourSeconds = 3600, kRememberedHours = 30 * 24;
   for (const MemberAnswer& answer : report.members) {
-    const PageFacts& page = answer.page;
+    const ScrapedMetrics& metrics = answer.metrics;
     const std::int64_t hours =
-        (page.time_seconds.value_or(report.now_seconds) - page.last_repair_seconds) / kHourSeconds;
-    if (page.last_repair_seconds == 0 || page.refilling || hours > kRememberedHours) continue;
+        (metrics.time_seconds.value_or(report.now_seconds) - metrics.last_repair_seconds) / kHourSeconds;
+    if (metrics.last_repair_seconds == 0 || metrics.refilling || hours > kRememberedHours) continue;
     notes.push_back(
         fmt::format("{} has repaired itself {}. Why its files were damaged is not known, so check its disk.",
                     answer.title(), hours < 1 ? "within the last hour" : counted(hours, "hour") + " ago"));
@@ -57,16 +57,19 @@ void note_repairs(const ClusterReport& report, std::vector<std::string>& notes) 
 }
 
 void note_archive(const ClusterReport& report, std::vector<std::string>& notes) {
-  const auto progress = [](const MemberAnswer& one) { return std::pair(one.page.archives, one.page.archived_seconds); };
+  const auto progress = [](const MemberAnswer& one) {
+    return std::pair(one.metrics.archives, one.metrics.archived_seconds);
+  };
   const MemberAnswer& best = *std::ranges::max_element(report.members, {}, progress);
-  const PageFacts& page = best.page;
-  if (!page.archives) return;
-  if (page.archived_seconds == 0) return notes.push_back(best.title() + " has archived no write since its start.");
-  notes.push_back(fmt::format("The newest archived write is {} old{}.",
-                              seconds_text(page.time_seconds.value_or(report.now_seconds) - page.archived_seconds),
-                              page.archive_lag_seconds == 0 ? ""
-                                                            : ", and later ones have waited for up to " +
-                                                                  seconds_text(page.archive_lag_seconds)));
+  const ScrapedMetrics& metrics = best.metrics;
+  if (!metrics.archives) return;
+  if (metrics.archived_seconds == 0) return notes.push_back(best.title() + " has archived no write since its start.");
+  notes.push_back(
+      fmt::format("The newest archived write is {} old{}.",
+                  format_seconds(metrics.time_seconds.value_or(report.now_seconds) - metrics.archived_seconds),
+                  metrics.archive_lag_seconds == 0
+                      ? ""
+                      : ", and later ones have waited for up to " + format_seconds(metrics.archive_lag_seconds)));
 }
 
 }  // namespace
@@ -74,13 +77,13 @@ void note_archive(const ClusterReport& report, std::vector<std::string>& notes) 
 std::vector<std::string> notes_of(const ClusterReport& report) {
   std::vector<std::string> notes;
   if (!report.lists_members()) {
-    if (std::ranges::any_of(report.given, [](const EndpointAnswer& answer) { return answer.page.id != 0; }))
+    if (std::ranges::any_of(report.given, [](const EndpointAnswer& answer) { return answer.metrics.id != 0; }))
       notes.emplace_back(
           "Keys, alarms and versions are not checked, because no endpoint has told the members. What is said about "
           "them comes from the pages /metrics of the given endpoints.");
     return notes;
   }
-  note_pages(report, notes);
+  note_missing_metrics(report, notes);
   note_hashes(report, notes);
   note_repairs(report, notes);
   note_archive(report, notes);

@@ -142,7 +142,7 @@ class JsonPrinter final : public Printer {
       member.text("name", answer.member.name()).text("id", ctl::hex(answer.member.id())).text("endpoint", answer.endpoint).text("role", answer.role());
       if (answer.status) member.raw("status", message_json(*answer.status));
       else member.text("error", answer.error).text("obstacle", std::string(name_of(answer.obstacle)));
-      if (!answer.page.program.empty()) member.text("program", answer.page.program);
+      if (!answer.metrics.program.empty()) member.text("program", answer.metrics.program);
       return member.str();
     });
     const std::string problems = array(report.findings, [](const Finding& finding) {

@@ -42,7 +42,7 @@ Verdict verdict_of_page(const FetchedPage& page) {
 
 /// Puts together what the failed call and the request for the page have shown.
 Verdict verdict_of_call(const base::Error& error, bool of_login, bool tls, const FetchedPage& page,
-                        const PageFacts& facts) {
+                        const ScrapedMetrics& facts) {
   using enum client::StatusCode;
   if (stops_grpc_too(page.obstacle)) return verdict_of_page(page);
   if (tls && page.obstacle == Obstacle::kClosed)
@@ -63,18 +63,18 @@ Verdict verdict_of_call(const base::Error& error, bool of_login, bool tls, const
 
 void take_page(EndpointAnswer& answer, const FetchedPage& page) {
   if (page.obstacle != Obstacle::kNone) {
-    answer.page_error = page.error;
+    answer.metrics_error = page.error;
     return;
   }
-  answer.page = read_page_facts(page.text);
-  if (answer.page.id == 0) {
-    answer.page = {};
-    answer.page_error = "it is not that of a member";
+  answer.metrics = parse_member_metrics(page.text);
+  if (answer.metrics.id == 0) {
+    answer.metrics = {};
+    answer.metrics_error = "it is not that of a member";
     return;
   }
   answer.load = read_load(page.text);
   // A proxy may write its own date. Both are cut to whole seconds, and a server may renew its date once in a second.
-  if (const auto seconds = answer.page.time_seconds ? answer.page.time_seconds : page.date_seconds) {
+  if (const auto seconds = answer.metrics.time_seconds ? answer.metrics.time_seconds : page.date_seconds) {
     const double took = page.ended_seconds - page.began_seconds;
     answer.clock = {static_cast<double>(*seconds) + 1 - page.began_seconds - took / 2, 1 + took / 2};
   }
@@ -124,7 +124,7 @@ EndpointAnswer ask_endpoint(client::Client& client, std::chrono::milliseconds li
   }
   if (early) take_page(answer, page.get());
   const client::CallOptions how{.timeout = limit};
-  const bool leaderless = answer.page.id != 0 && !answer.page.has_leader;
+  const bool leaderless = answer.metrics.id != 0 && !answer.metrics.has_leader;
   const auto token = client.log_in({.timeout = leaderless ? std::min(limit, kLoginWithoutLeader) : limit});
   const auto started = std::chrono::steady_clock::now();
   auto status = token ? client.status({}, how) : token.error();
@@ -133,7 +133,7 @@ EndpointAnswer ask_endpoint(client::Client& client, std::chrono::milliseconds li
   if (!status) {
     const auto where = client::parse_endpoint(endpoint);
     std::tie(answer.obstacle, answer.error) = verdict_of_call(
-        status.error(), !token, where && client::uses_tls(*where, options.tls), page.get(), answer.page);
+        status.error(), !token, where && client::uses_tls(*where, options.tls), page.get(), answer.metrics);
     if (answer.obstacle == Obstacle::kClosed && where && client::uses_tls(*where, options.tls) &&
         fetch_metrics(client::url_of(*where, false), {}, limit).obstacle == Obstacle::kNone)
       std::tie(answer.obstacle, answer.error) = Verdict(Obstacle::kTlsNotOffered, words_of(Obstacle::kTlsNotOffered));
@@ -150,9 +150,9 @@ EndpointAnswer ask_endpoint(client::Client& client, std::chrono::milliseconds li
     answer.list_error = status->islearner() ? "it is a learner" : words_of_error(members.error());
   }
   answer.status = std::move(*status);
-  if (answer.page.id != 0 && answer.page.id != answer.status->header().member_id()) {
-    answer.page_error = "a load balancer has asked another member for it";
-    answer.page = {};
+  if (answer.metrics.id != 0 && answer.metrics.id != answer.status->header().member_id()) {
+    answer.metrics_error = "a load balancer has asked another member for it";
+    answer.metrics = {};
     answer.load.reset();
     answer.clock.reset();
   }

@@ -10,7 +10,7 @@
 
 #include "member_load.h"
 #include "obstacle.h"
-#include "page_facts.h"
+#include "scraped_metrics.h"
 
 namespace etcdpp::client {
 class Client;
@@ -41,10 +41,10 @@ struct EndpointAnswer {
   std::string list_error{};  ///< why a status came without them
 
   // The page /metrics gives the following.
-  PageFacts page{};
+  ScrapedMetrics metrics{};
   std::optional<MemberLoad> load{};
   std::optional<ClockReading> clock{};
-  std::string page_error{};
+  std::string metrics_error{};
 };
 
 /// Reads the page /metrics at the only endpoint of `client`, logs in, and asks for the status and the members. Nothing

@@ -34,7 +34,7 @@ std::optional<std::string> ClusterReport::obstacle_to_replacement(const MemberAn
                        lost.title(), lost.endpoint, lost.error);
   // Here, even a doubtful word of a member counts.
   const auto hearing =
-      std::ranges::find_if(members, [&](const MemberAnswer& other) { return other.page.hears(lost.member.id()); });
+      std::ranges::find_if(members, [&](const MemberAnswer& other) { return other.metrics.hears(lost.member.id()); });
   const MemberAnswer* const listener = hearing == members.end() ? nullptr : &*hearing;
   if ((runs(lost) || listener) && !has_wrong_keys(lost)) {
     const std::string sign = lost.speaks() ? "answers at " + lost.endpoint

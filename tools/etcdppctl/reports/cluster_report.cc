@@ -60,7 +60,7 @@ std::optional<std::map<std::uint64_t, bool>> MemberAnswer::known_members() const
 }
 
 bool MemberAnswer::diverged() const {
-  return page.diverged || (status && std::ranges::any_of(status->errors(), [](const std::string& text) { return text.contains(kDivergedError); }));
+  return metrics.diverged || (status && std::ranges::any_of(status->errors(), [](const std::string& text) { return text.contains(kDivergedError); }));
 }
 
 bool is_about_room(const std::string& error) { return error.starts_with("etcdpp: ") && error.contains("; free space"); }
@@ -108,7 +108,7 @@ std::vector<std::vector<std::string>> ClusterReport::rows() const {
       const pb::StatusResponse& status = *answer.status;
       const auto milliseconds = std::chrono::duration_cast<std::chrono::milliseconds>(answer.took);
       row.insert(row.end(), {base::printable(status.version()), size_text(status.dbsize()), size_text(status.dbsizeinuse()), std::to_string(status.raftappliedindex()),
-                             go_duration(std::max(milliseconds, std::chrono::milliseconds(1))), answer.page.program.empty() ? "unknown" : answer.page.program});
+                             go_duration(std::max(milliseconds, std::chrono::milliseconds(1))), answer.metrics.program.empty() ? "unknown" : answer.metrics.program});
     }
     row.resize(kReportHeadings.size(), "-");
     rows.push_back(std::move(row));
@@ -134,17 +134,17 @@ std::size_t ClusterReport::answering_voters(std::uint64_t left_out) const {
 const MemberAnswer* ClusterReport::listener_of(const MemberAnswer& answer) const {
   const MemberAnswer* listener = nullptr;
   // For etcd, a frozen member stays active.
-  const auto credible = [&](const MemberAnswer& other) { return other.page.explains_itself || answer.obstacle != Obstacle::kSilent; };
+  const auto credible = [&](const MemberAnswer& other) { return other.metrics.has_diagnostics || answer.obstacle != Obstacle::kSilent; };
   for (const MemberAnswer& other : members)
-    if (other.page.hears(answer.member.id()) && credible(other) && (!listener || other.page.leads)) listener = &other;
+    if (other.metrics.hears(answer.member.id()) && credible(other) && (!listener || other.metrics.leads)) listener = &other;
   return listener;
 }
 
 bool ClusterReport::runs(const MemberAnswer& answer) const {
   if (answer.speaks() || shows_a_process(answer.obstacle) || listener_of(answer)) return true;
   return std::ranges::any_of(members, [&](const MemberAnswer& other) {
-    const auto peer = other.page.peers.find(answer.member.id());
-    return peer != other.page.peers.end() && shows_a_process(peer->second.obstacle);
+    const auto peer = other.metrics.peers.find(answer.member.id());
+    return peer != other.metrics.peers.end() && shows_a_process(peer->second.obstacle);
   });
 }
 
@@ -160,7 +160,7 @@ std::uint64_t ClusterReport::leader() const {
   for (const MemberAnswer& answer : members)
     if (answer.status && answer.status->leader() != 0 && (!newest || answer.status->raftterm() > newest->raftterm())) newest = &*answer.status;
   if (newest) return newest->leader();
-  const auto leading = std::ranges::find_if(members, [](const MemberAnswer& answer) { return !answer.status && answer.page.leads; });
+  const auto leading = std::ranges::find_if(members, [](const MemberAnswer& answer) { return !answer.status && answer.metrics.leads; });
   return leading == members.end() ? 0 : leading->member.id();
 }
 

@@ -39,8 +39,8 @@ struct MemberAnswer : EndpointAnswer {
   /// The same for Finding::subjects, where an id stands alone.
   std::string subject() const;
   /// It has told something itself, if only on its page.
-  bool speaks() const { return status || page.id != 0; }
-  bool has_leader() const { return status ? status->leader() != 0 : page.has_leader; }
+  bool speaks() const { return status || metrics.id != 0; }
+  bool has_leader() const { return status ? status->leader() != 0 : metrics.has_leader; }
   /// Another member answers at its endpoint.
   bool hidden() const;
   /// It has found that its data differ from those of a majority, and refuses clients.

@@ -63,7 +63,7 @@ const EndpointAnswer* first_of_cluster(const std::vector<EndpointAnswer>& given)
 EndpointAnswer advertised_answer(const pb::Member& member, const std::vector<EndpointAnswer>& advertised, std::uint64_t cluster_id) {
   if (member.clienturls().empty()) return {.obstacle = member.name().empty() ? Obstacle::kNotStarted : Obstacle::kNoAddress, .error = "it advertises no client URL"};
   const EndpointAnswer& answer = *std::ranges::find(advertised, member.clienturls(0), &EndpointAnswer::endpoint);
-  const std::uint64_t id = answer.status ? answer.status->header().member_id() : answer.page.id;
+  const std::uint64_t id = answer.status ? answer.status->header().member_id() : answer.metrics.id;
   const bool foreign = answer.status && !is_from(answer, cluster_id);
   if (!foreign && (id == 0 || id == member.id())) return answer;
   return {.endpoint = answer.endpoint,
@@ -165,8 +165,8 @@ std::vector<EndpointAnswer> ClusterSurvey::ask_each(const std::vector<std::strin
   threads.clear();
   for (Line* line : asked) {
     const EndpointAnswer& answer = *line->answer;
-    const bool no_login = answer.obstacle == Obstacle::kRefusal || (answer.obstacle == Obstacle::kLoginWaits && !answer.page.has_leader);
-    if (no_login && !answer.page.starting && !options_.username.empty()) ask_without_login(*line, how);
+    const bool no_login = answer.obstacle == Obstacle::kRefusal || (answer.obstacle == Obstacle::kLoginWaits && !answer.metrics.has_leader);
+    if (no_login && !answer.metrics.starting && !options_.username.empty()) ask_without_login(*line, how);
   }
   std::vector<EndpointAnswer> answers;
   for (const std::string& endpoint : endpoints) {
@@ -238,7 +238,7 @@ void ClusterSurvey::measure(ClusterReport& report, std::chrono::milliseconds lim
   const std::vector<std::string> serving = report.serving_endpoints();
   if (serving.empty()) return;
   const MemberAnswer& answer = *std::ranges::find_if(report.members, [&](const MemberAnswer& one) { return one.status && one.endpoint == serving.back(); });
-  report.keys = measure_keys(*lines_.at(answer.url).client, answer.page.compact_revision, answer.status->dbsizeinuse(), limit);
+  report.keys = measure_keys(*lines_.at(answer.url).client, answer.metrics.compact_revision, answer.status->dbsizeinuse(), limit);
 }
 
 Outcome<ClusterReport> ClusterSurvey::ask(client::CallOptions how) {

@@ -35,7 +35,7 @@ Outcome<TopSample> Sampler::take() {
     if (answer.load) {
       sample.loads.emplace(answer.member.id(), *answer.load);
     } else if (answer.status) {
-      sample.notes.push_back("the page /metrics of " + answer.title() + " cannot be read: " + answer.page_error);
+      sample.notes.push_back("the page /metrics of " + answer.title() + " cannot be read: " + answer.metrics_error);
     }
   }
   if (prefixes_ > 0 && !sample.cluster.members.empty()) {

@@ -77,7 +77,7 @@ Outcome<> shrink(Session& session, const ClusterReport& report, MemberAnswer& an
   for (std::int64_t in_use = std::numeric_limits<std::int64_t>::max();; std::this_thread::sleep_for(kCompactionPause)) {
     const auto done = learner ? base::Result<pb::DefragmentResponse>() : (*client)->defragment({}, patient(session));
     // A member of etcdpp counts only its present keys against the quota, and fills the free pages of its file first.
-    const bool no_room = !done && is_lack_of_space(done.error()) && answer.page.program != "etcd";
+    const bool no_room = !done && is_lack_of_space(done.error()) && answer.metrics.program != "etcd";
     if (!done && !no_room)
       return fail(kError, name + " could not be defragmented: " + client::description(done.error()) + "; the alarm stays, so repeat the command when " + name + " is well");
     const auto status = (*client)->status({}, session.short_call());
@@ -131,7 +131,7 @@ Outcome<> remove_history(Session& session, const ClusterReport& report, client::
   pb::CompactionRequest compaction;
   compaction.set_revision(revision);
   compaction.set_physical(true);
-  const auto disk = std::ranges::find_if(report.members, [](const MemberAnswer& answer) { return answer.page.disk_full; });
+  const auto disk = std::ranges::find_if(report.members, [](const MemberAnswer& answer) { return answer.metrics.disk_full; });
   client::CallOptions how = patient(session);
   if (disk != report.members.end() && !session.flags.changed("command-timeout")) how.timeout = kCompactionLimit;
   // If nothing has been written since the last compaction, there is nothing to remove.
@@ -177,7 +177,7 @@ Outcome<> run_make_room(Session& session) {
 
   std::ostream& out = session.io.out;
   const SpaceVerdict verdict = judge_space(*report);
-  const MemberAnswer& fullest = verdict.short_of_room.empty() ? report->members.front() : *verdict.short_of_room.front();
+  const MemberAnswer& fullest = verdict.short_of_space.empty() ? report->members.front() : *verdict.short_of_space.front();
   if (report->keys) out << base::printable(space_text(*report, fullest)) << "\n";
   if (!full.empty() && verdict.remedy == Remedy::kFewerKeys) return keys_need_the_quota(fullest, "removing the history would not help, and nothing was changed");
   const RoomSteps steps = steps_for(*report, verdict.remedy);

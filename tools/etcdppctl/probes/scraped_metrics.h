@@ -34,11 +34,11 @@ struct PeerFacts {
 
 /// What the page /metrics of a member tells `status`. The page needs neither a login nor a majority. What a member of
 /// etcd or of an earlier release does not tell keeps its default.
-struct PageFacts {
+struct ScrapedMetrics {
   std::string program{};  ///< "etcdpp", "etcd", or empty if the page is neither's
   std::uint64_t id = 0;   ///< 0 if there is no page of a member
   /// It tells why it does not serve, which peers it hears, and why not.
-  bool explains_itself = false;
+  bool has_diagnostics = false;
 
   bool has_leader = false;
   bool leads = false;
@@ -68,7 +68,7 @@ struct PageFacts {
   std::optional<std::int64_t> disk_size_bytes{};
   std::int64_t commit_overdue_seconds = 0;
   std::int64_t open_descriptors = 0;
-  std::int64_t most_descriptors = 0;
+  std::int64_t max_descriptors = 0;
 
   std::vector<CertificateFile> certificates{};
   std::map<std::uint64_t, PeerFacts> peers{};
@@ -81,6 +81,6 @@ struct PageFacts {
 inline constexpr int kFreshSignSeconds = 1;
 
 /// Reads Prometheus' text format. Lines that it does not understand do not count.
-PageFacts read_page_facts(std::string_view metrics);
+ScrapedMetrics parse_member_metrics(std::string_view metrics);
 
 }  // namespace etcdpp::ctl

@@ -1,4 +1,4 @@
-#include "page_facts.h"
+#include "scraped_metrics.h"
 
 #include <algorithm>
 #include <cmath>
@@ -16,31 +16,31 @@ constexpr double kLargestValue = 1e18;
 /// A connected member is never silent for so long.
 constexpr double kLongestSilenceSeconds = 5;
 
-constexpr std::pair<std::string_view, bool PageFacts::*> kSwitches[] = {
-    {"etcd_server_has_leader", &PageFacts::has_leader},
-    {"etcd_server_is_leader", &PageFacts::leads},
-    {"etcd_server_is_learner", &PageFacts::learner},
-    {"etcd_server_snapshot_apply_in_progress_total", &PageFacts::installs_snapshot},
-    {"etcdpp_archive_interval_seconds", &PageFacts::archives},
-    {"etcdpp_state_diverged", &PageFacts::diverged},
-    {"etcdpp_scrub_damaged", &PageFacts::scrub_found_damage},
-    {"etcdpp_repair_waiting", &PageFacts::awaits_repair},
-    {"etcdpp_repair_refilling", &PageFacts::refilling},
-    {"etcdpp_disk_full", &PageFacts::disk_full},
-    {"etcdpp_disk_full_refuses_puts", &PageFacts::refuses_puts},
+constexpr std::pair<std::string_view, bool ScrapedMetrics::*> kSwitches[] = {
+    {"etcd_server_has_leader", &ScrapedMetrics::has_leader},
+    {"etcd_server_is_leader", &ScrapedMetrics::leads},
+    {"etcd_server_is_learner", &ScrapedMetrics::learner},
+    {"etcd_server_snapshot_apply_in_progress_total", &ScrapedMetrics::installs_snapshot},
+    {"etcdpp_archive_interval_seconds", &ScrapedMetrics::archives},
+    {"etcdpp_state_diverged", &ScrapedMetrics::diverged},
+    {"etcdpp_scrub_damaged", &ScrapedMetrics::scrub_found_damage},
+    {"etcdpp_repair_waiting", &ScrapedMetrics::awaits_repair},
+    {"etcdpp_repair_refilling", &ScrapedMetrics::refilling},
+    {"etcdpp_disk_full", &ScrapedMetrics::disk_full},
+    {"etcdpp_disk_full_refuses_puts", &ScrapedMetrics::refuses_puts},
 };
 
-constexpr std::pair<std::string_view, std::int64_t PageFacts::*> kNumbers[] = {
-    {"etcd_debugging_mvcc_compact_revision", &PageFacts::compact_revision},
-    {"etcd_server_quota_backend_bytes", &PageFacts::quota_bytes},
-    {"etcdpp_archive_interval_seconds", &PageFacts::archive_interval_seconds},
-    {"etcdpp_archive_lag_seconds", &PageFacts::archive_lag_seconds},
-    {"etcdpp_archive_newest_write_timestamp_seconds", &PageFacts::archived_seconds},
-    {"etcdpp_commit_overdue_seconds", &PageFacts::commit_overdue_seconds},
-    {"etcdpp_repair_received_bytes", &PageFacts::refilled_bytes},
-    {"etcdpp_repair_last_timestamp_seconds", &PageFacts::last_repair_seconds},
-    {"process_open_fds", &PageFacts::open_descriptors},
-    {"process_max_fds", &PageFacts::most_descriptors},
+constexpr std::pair<std::string_view, std::int64_t ScrapedMetrics::*> kNumbers[] = {
+    {"etcd_debugging_mvcc_compact_revision", &ScrapedMetrics::compact_revision},
+    {"etcd_server_quota_backend_bytes", &ScrapedMetrics::quota_bytes},
+    {"etcdpp_archive_interval_seconds", &ScrapedMetrics::archive_interval_seconds},
+    {"etcdpp_archive_lag_seconds", &ScrapedMetrics::archive_lag_seconds},
+    {"etcdpp_archive_newest_write_timestamp_seconds", &ScrapedMetrics::archived_seconds},
+    {"etcdpp_commit_overdue_seconds", &ScrapedMetrics::commit_overdue_seconds},
+    {"etcdpp_repair_received_bytes", &ScrapedMetrics::refilled_bytes},
+    {"etcdpp_repair_last_timestamp_seconds", &ScrapedMetrics::last_repair_seconds},
+    {"process_open_fds", &ScrapedMetrics::open_descriptors},
+    {"process_max_fds", &ScrapedMetrics::max_descriptors},
 };
 
 std::int64_t whole(const MetricSample& sample) {
@@ -51,14 +51,14 @@ std::uint64_t id_in(const MetricSample& sample, std::string_view label) {
   return std::strtoull(sample.label(label).c_str(), nullptr, 16);
 }
 
-void read_own_state(const MetricSample& sample, PageFacts& facts) {
+void read_own_state(const MetricSample& sample, ScrapedMetrics& facts) {
   if (sample.name.starts_with("etcdpp_")) facts.program = "etcdpp";
   if (sample.name == "etcd_server_version" && facts.program.empty()) facts.program = "etcd";
   if (sample.name == "etcd_server_id") facts.id = id_in(sample, "server_id");
   if (sample.name == "etcdpp_repair_refilling") facts.knows_repairs = true;
   if (sample.name == "etcdpp_time_seconds") facts.time_seconds = whole(sample);
   if (sample.name == "etcdpp_serving") {
-    facts.explains_itself = true;
+    facts.has_diagnostics = true;
     facts.starting = sample.value == 0;
   }
   if (sample.name == "etcdpp_disk_free_bytes" && sample.label("directory") == "data")
@@ -100,17 +100,17 @@ void read_peer(const MetricSample& sample, std::map<std::uint64_t, PeerFacts>& p
 
 }  // namespace
 
-bool PageFacts::hears(std::uint64_t other) const {
+bool ScrapedMetrics::hears(std::uint64_t other) const {
   const auto found = peers.find(other);
   if (found == peers.end()) return false;
   const PeerFacts& peer = found->second;
-  if (!explains_itself) return peer.active;
+  if (!has_diagnostics) return peer.active;
   const double limit = peer.obstacle == Obstacle::kRefused ? kFreshSignSeconds : kLongestSilenceSeconds;
   return peer.silence_seconds.value_or(limit) < limit;
 }
 
-PageFacts read_page_facts(std::string_view metrics) {
-  PageFacts facts;
+ScrapedMetrics parse_member_metrics(std::string_view metrics) {
+  ScrapedMetrics facts;
   std::set<std::string> self_renewing;
   while (!metrics.empty()) {
     const MetricSample sample = take_sample(metrics);
