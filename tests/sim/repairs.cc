@@ -76,7 +76,7 @@ Repairs::Opened Repairs::open(const Open& open_member) {
     leaving_.reset();
   }
   if (awaits_id()) return waits_for("a new id");
-  if (replacement_) joining_ = server::Joining{replacement_->wish().new_id, replacement_->wish().cluster_id};
+  if (replacement_) joining_ = server::Joining{replacement_->request().new_id, replacement_->request().cluster_id};
 
   Opened opened = open_member(joining_);
   for (int round = 0; !opened && !disk_.is_off() && round < kMaxRepairsInAStart; ++round) {
@@ -123,12 +123,12 @@ bool Repairs::a_sound_member_runs() const {
 }
 
 void Repairs::ask_for_new_id() {
-  const server::ReplacementWish wish{.cluster_id = identity_->cluster_id,
-                                     .old_id = identity_->member_id,
-                                     .peer_urls = config::url_texts(options_.config.initial_advertise_peer_urls),
-                                     .votes = true};
-  replacement_.emplace(world_, wish, base::Random(wish.old_id).next() >> 1U);
-  world_.network.remove(wish.old_id);
+  const server::ReplacementRequest request{.cluster_id = identity_->cluster_id,
+                                           .old_id = identity_->member_id,
+                                           .peer_urls = config::url_texts(options_.config.initial_advertise_peer_urls),
+                                           .votes = true};
+  replacement_.emplace(world_, request, base::Random(request.old_id).next() >> 1U);
+  world_.network.remove(request.old_id);
   ++world_.repairs.new_ids;
   identity_.reset();
   finding_.reset();

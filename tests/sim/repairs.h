@@ -68,7 +68,7 @@ class Repairs {
   bool a_sound_member_runs() const;
   void ask_for_new_id();
   void keep_asking(std::uint64_t replacement);
-  bool awaits_id() const { return replacement_ && replacement_->wish().new_id == raft::kNone; }
+  bool awaits_id() const { return replacement_ && replacement_->request().new_id == raft::kNone; }
 
   World& world_;
   Disk& disk_;

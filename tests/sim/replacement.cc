@@ -35,7 +35,7 @@ void Replacement::ask() {
         return machine_of(id) != nullptr ? std::optional(long_ago) : std::nullopt;
       }};
   const std::int64_t max_learners = leader->member().config().max_learners;
-  const auto step = next_replacement_step(leader->member().facts()->membership, wish_, connections, max_learners);
+  const auto step = next_replacement_step(leader->member().facts()->membership, request_, connections, max_learners);
   if (!step) return world_.trace.line("replacement: " + step.error().message());
   using enum server::ReplacementStep::Kind;
   switch (step->kind) {
@@ -44,7 +44,7 @@ void Replacement::ask() {
     case kAdd: {
       wal::MemberRecord learner;
       learner.id = offered_id_;
-      learner.peer_urls = wish_.peer_urls;
+      learner.peer_urls = request_.peer_urls;
       learner.is_learner = true;
       return propose_change(world_, *leader,
                             {.type = raft::ConfChangeType::kAddLearnerNode,
@@ -52,7 +52,7 @@ void Replacement::ask() {
                              .context = server::addition_json(learner, static_cast<std::size_t>(max_learners))});
     }
     case kJoin:
-      wish_.new_id = step->id;
+      request_.new_id = step->id;
       return;
     case kPromote:
       return propose_change(world_, *leader, promotion_of(step->id));

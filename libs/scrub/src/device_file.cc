@@ -16,7 +16,7 @@ namespace {
 /// O_DIRECT needs this of offsets, sizes and addresses on all common devices.
 constexpr std::size_t kAlignment = 4096;
 /// A sync of the log waits for at most one such read.
-constexpr std::size_t kLongestRead = std::size_t{128} << 10;
+constexpr std::size_t kMaxReadBytes = std::size_t{128} << 10;
 
 class DeviceFile final : public base::File {
  public:
@@ -43,7 +43,7 @@ class DeviceFile final : public base::File {
     while (done < length) {
       const std::size_t before = (offset + done) % kAlignment;
       const std::size_t aligned = (before + length - done + kAlignment - 1) / kAlignment * kAlignment;
-      ETCDPP_ASSIGN(const std::size_t got, read_blocks(offset + done - before, std::min(aligned, kLongestRead)));
+      ETCDPP_ASSIGN(const std::size_t got, read_blocks(offset + done - before, std::min(aligned, kMaxReadBytes)));
       if (got <= before) break;
       const std::size_t useful = std::min(got - before, length - done);
       std::memcpy(out + done, blocks_ + before, useful);
@@ -85,7 +85,7 @@ class DeviceFile final : public base::File {
     }
   }
 
-  alignas(kAlignment) char blocks_[kLongestRead];
+  alignas(kAlignment) char blocks_[kMaxReadBytes];
   const std::string path_;
   const int descriptor_;
   const AfterRead after_read_;

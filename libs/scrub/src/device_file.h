@@ -10,7 +10,7 @@
 
 namespace etcdpp::scrub {
 
-/// Hears the size of each read from the device. Its error becomes that of the read.
+/// Called with the size of each read from the device. If it returns an error, the read fails with it.
 using AfterRead = std::function<base::Result<>(std::size_t bytes)>;
 
 enum class Bypass {
@@ -18,7 +18,7 @@ enum class Bypass {
   kDropCache,  ///< The pages are dropped from the cache before each read. The kernel keeps those that are mapped.
 };
 
-/// Opens a file for reading past the page cache, which hides what has happened to the device. It cannot be changed.
+/// Opens a file read-only, bypassing the page cache, which would hide corruption on the device.
 base::Result<std::unique_ptr<base::File>> open_device_file(const std::string& path, AfterRead after_read,
                                                            Bypass bypass = Bypass::kDirect);
 

@@ -19,18 +19,18 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The scrub works a twentieth of the time at most, and less if the interval has room for that.
-constexpr int kRestPerWork = 19;
-constexpr int kRestsPerInterval = 10'000;
-constexpr base::Duration kLongestRest = 500ms;
-/// A log that is always slow must not stop the scrub, so there are only so many further rests.
+/// The scrub is active for at most a twentieth of the time, and less if the interval is long.
+constexpr int kSleepPerWork = 19;
+constexpr int kSleepsPerInterval = 10'000;
+constexpr base::Duration kMaxSleep = 500ms;
+/// Limits the extra pauses, so that a WAL whose fsync is always slow cannot stop the scrub.
 constexpr int kMaxYields = 4;
 constexpr base::Duration kBeforeSecondRead = 100ms;
-/// A disk on the network may fail all reads while it changes its path.
+/// A network disk may fail all reads during a path failover.
 constexpr base::Duration kAfterIoError = 1min;
 constexpr base::Duration kAfterFailure = 10s;
 /// The wall clock may jump, or the machine may sleep, so a long wait looks at the clock again.
-constexpr base::Duration kLongestWait = 1min;
+constexpr base::Duration kMaxWait = 1min;
 
 bool is_damage(const base::Error& error) {
   return base::is_corrupt_or_unreadable(error) || base::storage_fault(error) == base::StorageFault::kMissing;
@@ -43,7 +43,7 @@ Scrubber::Scrubber(Ports ports)
       bookmark_(read_bookmark(ports_.env, ports_.data_dir)),
       finished_milliseconds_(std::max<std::int64_t>(bookmark_.finished_milliseconds, 0)) {}
 
-Scrubber::Numbers Scrubber::numbers() const {
+Scrubber::Stats Scrubber::stats() const {
   const std::int64_t age = ports_.clock.wall_milliseconds() - finished_milliseconds_;
   return {std::chrono::milliseconds(std::max<std::int64_t>(age, 0)), passes_, read_bytes_, findings_, damaged_};
 }
@@ -53,10 +53,11 @@ void Scrubber::run() {
     const base::Result<> passed = finish_pass();
     if (passed) continue;
     if (passed.error().code == std::errc::operation_canceled) return;
-    // A defragmentation or a snapshot has renamed its file, and is about to hand it out.
+    // kReplaced is expected while a defragmentation or a snapshot swaps the database file.
     if (passed.error().code != backend::Errc::kReplaced)
-      ports_.logger.warn("the scrub cannot go on; it tries again", {{"error", passed.error().message()}});
-    if (!rest(std::min(kAfterFailure, ports_.interval))) return;
+      ports_.logger.warn("the scrub was interrupted by an error, and will retry",
+                         {{"error", passed.error().message()}});
+    if (!sleep(std::min(kAfterFailure, ports_.interval))) return;
   }
 }
 
@@ -65,10 +66,10 @@ base::Result<> Scrubber::await_next_pass() {
     // A time in the future would put the pass off again at each start.
     if (finished_milliseconds_ > ports_.clock.wall_milliseconds()) {
       finished_milliseconds_ = ports_.clock.wall_milliseconds();
-      keep_bookmark();
+      save_bookmark();
     }
-    const base::Duration left = ports_.interval - numbers().age;
-    ETCDPP_TRY(rest(std::clamp(left, base::Duration{}, kLongestWait)));
+    const base::Duration left = ports_.interval - stats().age;
+    ETCDPP_TRY(sleep(std::clamp(left, base::Duration{}, kMaxWait)));
     if (left <= base::Duration{}) return {};
   }
 }
@@ -79,7 +80,7 @@ base::Result<> Scrubber::finish_pass() {
   const std::uint64_t found = findings_ - std::exchange(findings_before_pass_, findings_.load());
   bookmark_ = {};
   finished_milliseconds_ = ports_.clock.wall_milliseconds();
-  keep_bookmark();
+  save_bookmark();
   damaged_ = found != 0;
   if (found == 0 && ports_.on_clean_pass) ports_.on_clean_pass();
   ++passes_;
@@ -92,7 +93,7 @@ auto Scrubber::confirmed(Part part, const Read& read) -> decltype(read()) {
   auto first = read();
   if (first || !is_damage(first.error())) return first;
   const bool may_be_outage = base::storage_fault(first.error()) == base::StorageFault::kUnreadable;
-  ETCDPP_TRY(rest(may_be_outage ? std::min(kAfterIoError, ports_.interval) : kBeforeSecondRead));
+  ETCDPP_TRY(sleep(may_be_outage ? std::min(kAfterIoError, ports_.interval) : kBeforeSecondRead));
   auto second = read();
   if (second || !is_damage(second.error())) return second;
   damaged_ = true;
@@ -104,7 +105,7 @@ auto Scrubber::confirmed(Part part, const Read& read) -> decltype(read()) {
 }
 
 base::Result<> Scrubber::scrub_database() {
-  // A read transaction must be short, so there is no rest within a slice.
+  // A read transaction must be short, so there is no pause within a slice.
   const auto open = [this](const std::string& path) {
     return open_device_file(path, [this](std::size_t bytes) -> base::Result<> {
       read_bytes_ += bytes;
@@ -118,8 +119,8 @@ base::Result<> Scrubber::scrub_database() {
     ETCDPP_ASSIGN(const auto next, confirmed(Part::kDatabase, verify));
     bookmark_.place = next.value_or(backend::PageReader::Place{});
     if (!next) bookmark_.segment = 0;
-    keep_bookmark();
-    ETCDPP_TRY(rest_after_slice());
+    save_bookmark();
+    ETCDPP_TRY(throttle());
   }
   return {};
 }
@@ -129,7 +130,7 @@ base::Result<> Scrubber::scrub_log() {
     ETCDPP_ASSIGN(const auto next, confirmed(Part::kLog, [this] { return verify_next_segment(); }));
     if (!next) return {};
     bookmark_.segment = next;
-    keep_bookmark();
+    save_bookmark();
   }
 }
 
@@ -141,7 +142,7 @@ base::Result<std::optional<std::uint64_t>> Scrubber::verify_next_segment() {
   const auto open = [this](wal::SegmentId id) {
     auto file = open_device_file(ports_.wal_dir + "/" + wal::segment_name(id), [this](std::size_t bytes) {
       read_bytes_ += bytes;
-      return read_bytes_ - bytes_at_last_rest_ < ports_.slice_bytes ? base::Result<>() : rest_after_slice();
+      return read_bytes_ - bytes_at_last_sleep_ < ports_.slice_bytes ? base::Result<>() : throttle();
     });
     // It has been purged since the listing.
     if (!file && file.error().code == std::errc::no_such_file_or_directory)
@@ -161,23 +162,23 @@ base::Result<std::optional<std::uint64_t>> Scrubber::verify_next_segment() {
   return std::optional(next->sequence);
 }
 
-base::Result<> Scrubber::rest_after_slice() {
-  bytes_at_last_rest_ = read_bytes_;
+base::Result<> Scrubber::throttle() {
+  bytes_at_last_sleep_ = read_bytes_;
   const base::Duration worked = ports_.clock.now() - awake_since_;
   const base::Duration time =
-      std::min(std::max(kRestPerWork * worked, ports_.interval / kRestsPerInterval), kLongestRest);
-  ETCDPP_TRY(rest(time));
-  for (int yields = 0; yields < kMaxYields && ports_.log_is_slow(); ++yields) ETCDPP_TRY(rest(time));
+      std::min(std::max(kSleepPerWork * worked, ports_.interval / kSleepsPerInterval), kMaxSleep);
+  ETCDPP_TRY(sleep(time));
+  for (int yields = 0; yields < kMaxYields && ports_.log_is_slow(); ++yields) ETCDPP_TRY(sleep(time));
   return {};
 }
 
-base::Result<> Scrubber::rest(base::Duration time) {
+base::Result<> Scrubber::sleep(base::Duration time) {
   if (!ports_.rest(time)) return base::Error(std::make_error_code(std::errc::operation_canceled));
   awake_since_ = ports_.clock.now();
   return {};
 }
 
-void Scrubber::keep_bookmark() {
+void Scrubber::save_bookmark() {
   bookmark_.finished_milliseconds = finished_milliseconds_;
   // On a full disk, the scrub goes on without it.
   static_cast<void>(write_bookmark(ports_.env, ports_.data_dir, bookmark_));

@@ -81,7 +81,7 @@ struct Member {
   }
 
   /// Runs a new scrubber, as a start does, until it has finished so many passes or `go_on` is false.
-  Scrubber::Numbers scrub(std::uint64_t passes = 1) {
+  Scrubber::Stats scrub(std::uint64_t passes = 1) {
     found.clear();
     std::optional<Scrubber> scrubber;
     scrubber.emplace(
@@ -96,14 +96,14 @@ struct Member {
                         .log_is_slow = [this] { return slow; },
                         .rest =
                             [&](base::Duration time) {
-                              if (scrubber->numbers().passes == passes || !go_on(scrubber->numbers())) return false;
+                              if (scrubber->stats().passes == passes || !go_on(scrubber->stats())) return false;
                               clock.advance(time);
                               return true;
                             },
                         .on_finding = [this](Part part, const base::Error& /*error*/) { found.push_back(part); },
                         .slice_bytes = 32 << 10});
     scrubber->run();
-    return scrubber->numbers();
+    return scrubber->stats();
   }
   Parts findings() {
     scrub();
@@ -129,7 +129,7 @@ struct Member {
   std::uint64_t index = 0;
   std::atomic<std::size_t> needed{1};
   bool slow = false;
-  std::function<bool(const Scrubber::Numbers&)> go_on = [](const Scrubber::Numbers&) { return true; };
+  std::function<bool(const Scrubber::Stats&)> go_on = [](const Scrubber::Stats&) { return true; };
   Parts found;
 };
 
@@ -208,15 +208,15 @@ TEST_CASE("scrub: what the second read does not show is no finding, and a clean 
   for (const bool lasting : {false, true}) {
     overwrite(member.database, 0, std::string(512, 'x'));
     bool alarmed = false;
-    member.go_on = [&](const Scrubber::Numbers& now) {
+    member.go_on = [&](const Scrubber::Stats& now) {
       alarmed = alarmed || now.damaged;
       if (lasting ? now.passes == 1 : now.read_bytes > 0) overwrite(member.database, 0, before);
       return true;
     };
-    const Scrubber::Numbers numbers = member.scrub(2);
+    const Scrubber::Stats stats = member.scrub(2);
     CHECK(alarmed == lasting);
-    CHECK(numbers.findings == (lasting ? 1 : 0));
-    CHECK_FALSE(numbers.damaged);
+    CHECK(stats.findings == (lasting ? 1 : 0));
+    CHECK_FALSE(stats.damaged);
   }
 }
 
@@ -227,7 +227,7 @@ TEST_CASE("scrub: a member that restarts often is scrubbed once in each interval
   std::uint64_t passes = 0;
   // No run lasts long enough to wait for a pass, or to read the whole database.
   for (; member.clock.now() - began < 210min; ++starts) {
-    member.go_on = [rests = 0](const Scrubber::Numbers&) mutable { return ++rests <= 5; };
+    member.go_on = [rests = 0](const Scrubber::Stats&) mutable { return ++rests <= 5; };
     passes += member.scrub().passes;
     REQUIRE(starts < 1000);
   }
@@ -261,7 +261,7 @@ TEST_CASE("scrub: commits, defragmentations, new segments and purges raise no al
   Member member(200);
   std::atomic<bool> done{false};
   std::atomic<std::uint64_t> passes{0};
-  member.go_on = [&](const Scrubber::Numbers& now) {
+  member.go_on = [&](const Scrubber::Stats& now) {
     passes = now.passes;
     return !done;
   };

@@ -5,7 +5,7 @@ etcdpp_add_library(peering
     src/origin_guard.cc src/state_watch.cc src/version_endpoint.cc
     src/join/discovery_dns.cc src/join/discovery_registry.cc src/join/joining.cc
     src/disk_space_report.cc
-    src/repair_watch.cc src/sound_member.cc
+    src/repair_monitor.cc src/donor_search.cc
     src/join/new_id.cc src/running_cluster.cc src/replacements.cc src/rollback_guard.cc src/timelines.cc
     src/restore_guard.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::mvcc etcdpp::lease etcdpp::net etcdpp::transport

@@ -14,7 +14,7 @@ namespace etcdpp::server {
 /// For Member::Options::on_failure. Damage that a read has met leads to a restart without a finding: the start reads
 /// everything again, and so decides whether the disk is damaged. A loss of entries is recorded on disk first.
 std::function<void(const base::Error&)> restart_or_fail(const Server::Options& options);
-/// For RepairWatch::Ports::restart.
+/// For RepairMonitor::Ports::restart.
 std::function<void(const repair::Finding&)> restart_in_order(const Server::Options& options);
 
 /// These write and read Server::Options::finding.

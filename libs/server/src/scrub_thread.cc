@@ -21,7 +21,7 @@ ScrubThread::ScrubThread(Member& member, base::Env& env,
           .needed_segments = [&member] { return member.wal_loop().locked_segments(); },
           .log_is_slow = [&member,
                           pace = LogPace()]() mutable { return pace.is_slow(member.storage().present_sync()); },
-          .rest = [this](base::Duration time) { return rest(time); },
+          .rest = [this](base::Duration time) { return thread_.sleep(time); },
           .on_finding = std::move(on_finding),
           .on_clean_pass = std::move(on_clean_pass),
       }) {}
@@ -31,21 +31,11 @@ base::Result<> ScrubThread::start() {
 }
 
 void ScrubThread::stop() {
-  {
-    const std::lock_guard lock(mutex_);
-    stopped_ = true;
-  }
-  woken_.notify_all();
   thread_.join();
 }
 
-bool ScrubThread::rest(base::Duration time) {
-  std::unique_lock lock(mutex_);
-  return !woken_.wait_for(lock, time, [this]() ETCDPP_WITH_LOCK(mutex_) { return stopped_; });
-}
-
 void ScrubThread::collect(Families& families) const {
-  const scrub::Scrubber::Numbers now = scrubber_.numbers();
+  const scrub::Scrubber::Stats now = scrubber_.stats();
   const auto seconds = [](base::Duration time) { return std::chrono::duration<double>(time).count(); };
   families.gauge("etcdpp_scrub_age_seconds", "Time since the last whole scrub, or since the data directory was made.",
                  seconds(now.age));

@@ -1,10 +1,7 @@
 #pragma once
 
-#include <condition_variable>
 #include <functional>
-#include <mutex>
 
-#include <etcdpp/base/guarded.h>
 #include <etcdpp/member/member.h>
 #include <etcdpp/member/ports/low_priority_threads.h>
 #include <etcdpp/metrics/families.h>
@@ -30,13 +27,8 @@ class ScrubThread {
   void collect(Families& families) const;
 
  private:
-  bool rest(base::Duration time);
-
   const base::Duration interval_;
   scrub::Scrubber scrubber_;
-  std::mutex mutex_;
-  std::condition_variable woken_;
-  bool stopped_ ETCDPP_GUARDED_BY(mutex_) = false;
   LowPriorityThreads thread_{"scrub"};
 };
 

@@ -49,10 +49,10 @@
 #include <etcdpp/peering/member_changes.h>
 #include <etcdpp/peering/peer_endpoints.h>
 #include <etcdpp/peering/peer_network.h>
-#include <etcdpp/peering/repair_watch.h>
+#include <etcdpp/peering/repair_monitor.h>
 #include <etcdpp/peering/replacements.h>
 #include <etcdpp/peering/restore_guard.h>
-#include <etcdpp/peering/sound_member.h>
+#include <etcdpp/peering/donor_search.h>
 #include <etcdpp/state/divergence.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/tracing/tracer.h>
@@ -173,7 +173,7 @@ class Server::Running {
   std::unique_ptr<Keyring> keyring_;
   std::unique_ptr<PeerNetwork> network_;  // null if the members exchange their messages in memory
   std::unique_ptr<Member> member_;
-  std::optional<RepairWatch> repairs_;
+  std::optional<RepairMonitor> repairs_;
   std::optional<RestoreGuard> restore_guard_;  // empty unless the member was restored in place
   std::unique_ptr<MemberChanges> changes_;
   ReaderPool readers_;
@@ -261,7 +261,7 @@ base::Result<> Server::Running::start(Options options) {
   ETCDPP_ASSERT(member_ != nullptr, "a new directory has nothing to set aside");
   ETCDPP_TRY(recall_divergence(env, existed));
   if (config_.feature_gates.initial_corrupt_check && existed && network_ && !member_->state().refilling) ETCDPP_TRY(compare_with_others(*member_, tls_.peers));
-  repairs_.emplace(RepairWatch::Ports{*member_, env, tls_.peers, restart_in_order(options), [this] { return network_ ? network_->most_received_bytes() : 0; }});
+  repairs_.emplace(RepairMonitor::Ports{*member_, env, tls_.peers, restart_in_order(options), [this] { return network_ ? network_->most_received_bytes() : 0; }});
   if (network_) repairs_->add_endpoint(network_->http());
   ETCDPP_TRY(guard_restore(options));
   add_services(seed);
@@ -366,7 +366,7 @@ base::Result<> Server::Running::open_or_repair(const Options& options, const Mem
       case repair::Action::kRefill:
         if (!network_) break;
         if (options.on_waiting) options.on_waiting("a sound member that refills this one");
-        ETCDPP_ASSIGN(plan.promises.members, wait_for_sound_member(repairing, plan, tls_.peers));
+        ETCDPP_ASSIGN(plan.promises.members, wait_for_donor(repairing, plan, tls_.peers));
     }
     if (options.on_repair) options.on_repair();
     return carry_out(repairing, plan);

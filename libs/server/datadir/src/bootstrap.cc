@@ -153,7 +153,7 @@ base::Result<Bootstrapped> begin_new(const BootstrapOptions& o, Bootstrapped boo
 /// bootstrap entries are written again, over what exists of them. (In this case, etcd waits for a leader for ever.)
 base::Result<Bootstrapped> begin_again(const BootstrapOptions& o, const wal::Metadata& metadata, const repair::Promises& promises, Bootstrapped boot) {
   // A member that joins got its ids from the cluster, and gets all its entries from the leader.
-  if (o.config.initial_cluster_state != "existing" && !read_wish(o.env, o.config)) ETCDPP_TRY(read_flags(o, boot));
+  if (o.config.initial_cluster_state != "existing" && !read_replacement(o.env, o.config)) ETCDPP_TRY(read_flags(o, boot));
   if (boot.member_id != metadata.node_id || boot.cluster_id != metadata.cluster_id)
     return base::Error(Errc::kBadDataDirectory,
                        fmt::format("{} was created for member {:x} of cluster {:x} and is still empty, but the flags name member {:x} of "

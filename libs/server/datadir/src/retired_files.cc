@@ -28,9 +28,9 @@ raft::NodeId owner_of_files(const config::Config& config, base::Env& env) {
 std::optional<repair::Finding> find_retired_files(const config::Config& config, base::Env& env) {
   constexpr auto kKind = repair::Finding::Kind::kRolledBack;
   if (config.force_new_cluster) return std::nullopt;
-  if (const auto wish = read_wish(env, config); wish && wish->old_id == owner_of_files(config, env))
+  if (const auto request = read_replacement(env, config); request && request->old_id == owner_of_files(config, env))
     return repair::Finding{
-        kKind, wish_path(config) + " says that member " + base::hex(wish->old_id) + " has lost its promises"};
+        kKind, replacement_path(config) + " says that member " + base::hex(request->old_id) + " has lost its promises"};
   if (config.self_repair != "replace" || has_member(config, env)) return std::nullopt;
   if (const auto database = read_database_position(env, config.effective_data_dir()); database && database->index == 0)
     return std::nullopt;

@@ -19,11 +19,11 @@ using LeaseList = etcdserverpb::LeaseCheckpointRequest;
 
 constexpr const char* kBatchPath = "/etcdpp/leases";
 constexpr int kBatchesPerRoundTrip = 16;
-constexpr base::Duration kBetweenTrials = std::chrono::minutes(1);
+constexpr base::Duration kBatchRetryInterval = std::chrono::minutes(1);
 /// An element of a request has at most 13 bytes.
-constexpr std::size_t kLargestBatchBytes = 16 * LeaseBatches::kMaxRenewals;
+constexpr std::size_t kMaxLeaseBatchBytes = 16 * LeaseBatches::kMaxRenewals;
 /// How long the renewals of a batch that are decided wait for the others.
-constexpr base::Duration kStragglerPatience = std::chrono::milliseconds(50);
+constexpr base::Duration kStragglerTimeout = std::chrono::milliseconds(50);
 
 /// A batch at the leader. Threads: the task loop.
 class BatchAtLeader : public std::enable_shared_from_this<BatchAtLeader> {
@@ -50,7 +50,7 @@ class BatchAtLeader : public std::enable_shared_from_this<BatchAtLeader> {
   void decided_one() {
     if (--undecided_ == 0) return answer();
     if (undecided_ + 1 != list_.checkpoints_size()) return;
-    member_.tasks().run_later(kStragglerPatience, [batch = weak_from_this()] {
+    member_.tasks().run_later(kStragglerTimeout, [batch = weak_from_this()] {
       if (const auto self = batch.lock()) self->answer();
     });
   }
@@ -109,7 +109,7 @@ void LeaseBatches::answered(raft::NodeId leader, std::vector<Renewal> renewals,
   LeaseList list;
   const bool understood = answer->status == 200 && list.ParseFromString(answer->body) &&
                           std::cmp_equal(list.checkpoints_size(), renewals.size());
-  if (!understood && leader == leader_) alone_until_ = thread_.now() + kBetweenTrials;
+  if (!understood && leader == leader_) alone_until_ = thread_.now() + kBatchRetryInterval;
   int position = 0;
   for (Renewal& renewal : renewals) {
     const std::int64_t ttl = understood ? list.checkpoints(position++).remaining_ttl() : kUndecided;
@@ -142,8 +142,8 @@ void add_lease_batch_endpoint(net::HttpServer& server, Member& member) {
     const net::HttpRequest& request = exchange->request();
     if (request.method != "POST") return exchange->respond(net::method_not_allowed("POST"));
     LeaseList list;
-    if (request.body.size() > kLargestBatchBytes || !list.ParseFromString(request.body) || list.checkpoints().empty() ||
-        std::cmp_greater(list.checkpoints_size(), LeaseBatches::kMaxRenewals)) {
+    if (request.body.size() > kMaxLeaseBatchBytes || !list.ParseFromString(request.body) ||
+        list.checkpoints().empty() || std::cmp_greater(list.checkpoints_size(), LeaseBatches::kMaxRenewals)) {
       const std::string most = std::to_string(LeaseBatches::kMaxRenewals);
       return exchange->respond(net::HttpResponse::text(400, "the body is no list of 1 to " + most + " leases\n"));
     }

@@ -34,11 +34,6 @@ base::Result<> RestoreGuard::start() {
 }
 
 void RestoreGuard::stop() {
-  {
-    const std::lock_guard lock(mutex_);
-    stopped_ = true;
-  }
-  woken_.notify_all();
   thread_.join();
 }
 
@@ -75,7 +70,7 @@ base::Result<> RestoreGuard::run() {
       confirmed = confirmed || id == leader || same.size() > voters.size() / 2;
       if (confirmed) ETCDPP_TRY(trust(same));
     }
-  } while (sleep(kRestorePollInterval) && !is_over());
+  } while (thread_.sleep(kRestorePollInterval) && !is_over());
   return {};
 }
 
@@ -117,11 +112,6 @@ base::Result<> RestoreGuard::yield_to(raft::NodeId leader) const {
       "this member gives up its restored files; to restore a cluster, stop all its members first", {{"finding", what}});
   ports_.restart({repair::Finding::Kind::kLog, what});
   return {};
-}
-
-bool RestoreGuard::sleep(base::Duration time) {
-  std::unique_lock lock(mutex_);
-  return !woken_.wait_for(lock, time, [this]() ETCDPP_WITH_LOCK(mutex_) { return stopped_; });
 }
 
 }  // namespace etcdpp::server

@@ -39,11 +39,11 @@ std::optional<RunningCluster> read_members(const PeerAnswer& answer) {
 }
 
 std::optional<RunningCluster> find_cluster(Questions& questions, const std::vector<std::string>& urls,
-                                           base::Duration patience,
+                                           base::Duration timeout,
                                            const std::function<bool(const RunningCluster&)>& fits) {
   std::optional<RunningCluster> first;
   for (const std::string& url : urls) {
-    const auto answer = questions.get({url}, "/members", patience);
+    const auto answer = questions.get({url}, "/members", timeout);
     if (!answer) continue;
     auto cluster = read_members(*answer);
     if (cluster) cluster->told_by = url;

@@ -14,7 +14,7 @@
 
 namespace etcdpp::server {
 
-/// What the cluster says about itself.
+/// The cluster ID and the membership, as one peer reports them.
 struct RunningCluster {
   std::uint64_t id = 0;
   std::vector<MemberRecord> members;
@@ -24,10 +24,10 @@ struct RunningCluster {
 /// Reads the answer to /members. Empty if this is no list of members.
 std::optional<RunningCluster> read_members(const PeerAnswer& answer);
 
-/// The first member that answers tells about all. Another cluster may have the address of a member that is down, so a
-/// list that `fits` is preferred.
+/// Returns the first response for which `fits` is true, or else the first valid one. The check is needed because
+/// another cluster may have taken over the address of a stopped member.
 std::optional<RunningCluster> find_cluster(Questions& questions, const std::vector<std::string>& urls,
-                                           base::Duration patience,
+                                           base::Duration timeout,
                                            const std::function<bool(const RunningCluster&)>& fits);
 
 /// Whether the lists are equal, in any order, as they are or with their names resolved.

@@ -10,17 +10,17 @@
 
 namespace etcdpp::scrub {
 
-/// How far the scrub has come. It is kept in `member/etcdpp/scrub`, so that a member which restarts often is scrubbed
-/// too. The file is never synced: if it is lost or wrong, a pass comes too early or leaves something to the next one.
+/// The saved progress of the scrub. It is stored in `member/etcdpp/scrub`, so that a pass resumes after a restart. The
+/// file is never fsynced: if it is lost or wrong, a pass merely starts early, or skips data until the next pass.
 struct Bookmark {
   /// The end of the last pass, in milliseconds since 1970.
   std::int64_t finished_milliseconds = 0;
-  /// The present pass continues here in the database, or else at this segment of the log.
+  /// Where the current pass resumes: at WAL segment `segment` if that is set, and otherwise at `place` in the database.
   backend::PageReader::Place place{};
   std::optional<std::uint64_t> segment{};
 };
 
-/// Without a file, the last pass counts as finished when the data directory was made.
+/// If the file is missing, the creation of the data directory counts as the end of the last pass.
 Bookmark read_bookmark(base::Env& env, const std::string& data_dir);
 base::Result<> write_bookmark(base::Env& env, const std::string& data_dir, const Bookmark& bookmark);
 

@@ -18,39 +18,39 @@ namespace etcdpp::scrub {
 
 enum class Part { kDatabase, kLog };
 
-/// Reads the database and the log of a running member from the device, and finds damage before a client or a start
-/// does.
+/// Verifies the database and the WAL of a running member in the background, bypassing the page cache, to find
+/// corruption before a request or a restart does.
 ///
-/// A pass begins one interval after the end of the last one. It reads a slice at a time, and rests after each. Damage
-/// counts only if a second read confirms it. Other failures, such as a lack of descriptors, only delay the pass.
+/// A pass begins one interval after the previous one ended. It sleeps after every `slice_bytes`. Corruption counts only
+/// if a second read confirms it. Other errors, such as a lack of file descriptors, only delay the pass.
 ///
-/// Threads: run() in one, which should have a low priority; numbers() in any.
+/// Threads: call run() in one low-priority thread, and stats() in any.
 class Scrubber {
  public:
   struct Ports {
-    /// For directories and the bookmark. The files are read from the real file system.
+    /// Used to list directories and save progress. The verified files are read from the real file system.
     base::Env& env;
     const base::Clock& clock;
     base::Logger& logger;
     std::string data_dir;
     std::string wal_dir;
     base::Duration interval;
-    /// The present database.
+    /// Returns the current database, which a snapshot or a defragmentation may replace.
     std::function<std::shared_ptr<const backend::Database>()> database;
-    /// The number of the newest segments that a start would read.
+    /// Returns how many of the newest WAL segments a restart would read. Only those are verified.
     std::function<std::size_t()> needed_segments;
-    /// The scrub rests longer while this is true.
+    /// Returns whether the WAL's fsync is slow at the moment. The scrub then sleeps longer.
     std::function<bool()> log_is_slow;
-    /// Waits. It returns false at once if the scrub is to end.
+    /// Sleeps for the given time. It must return false at once when the scrub should stop.
     std::function<bool(base::Duration)> rest;
-    /// Called at most once for each part in a pass. The finding has been logged.
+    /// Reports corruption, which has already been logged, at most once per part and pass.
     std::function<void(Part, const base::Error&)> on_finding;
     std::uint64_t slice_bytes = 1U << 20;
     /// Called after each pass without a finding. It may be null.
     std::function<void()> on_clean_pass{};
   };
-  struct Numbers {
-    /// Since the end of the last pass, also across restarts.
+  struct Stats {
+    /// The time since the last pass ended, even if that was before a restart.
     base::Duration age{};
     std::uint64_t passes = 0;
     std::uint64_t read_bytes = 0;
@@ -61,9 +61,13 @@ class Scrubber {
 
   explicit Scrubber(Ports ports);
 
-  /// Returns when Ports::rest says so.
+  /// Scrubs until Ports::rest returns false.
   void run();
-  Numbers numbers() const;
+  Stats stats() const;
+
+  /// The names that earlier releases used.
+  using Numbers = Stats;
+  Stats numbers() const { return stats(); }
 
  private:
   base::Result<> await_next_pass();
@@ -75,15 +79,15 @@ class Scrubber {
   /// Repeats `read` if it shows damage. If it does so again, that is reported, and the result is an empty position.
   template <typename Read>
   auto confirmed(Part part, const Read& read) -> decltype(read());
-  /// These fail if the scrub is to end.
-  base::Result<> rest_after_slice();
-  base::Result<> rest(base::Duration time);
-  void keep_bookmark();
+  /// These return operation_canceled when the scrub should stop.
+  base::Result<> throttle();
+  base::Result<> sleep(base::Duration time);
+  void save_bookmark();
 
   const Ports ports_;
   Bookmark bookmark_;
   base::Instant awake_since_{};
-  std::uint64_t bytes_at_last_rest_ = 0;
+  std::uint64_t bytes_at_last_sleep_ = 0;
   std::uint64_t findings_before_pass_ = 0;
 
   std::atomic<std::int64_t> finished_milliseconds_;

@@ -56,7 +56,13 @@ void LowPriorityThreads::join() {
     // The threads refer to their elements of the list, which do not move.
     threads.splice(threads.end(), threads_);
   }
+  joining_.notify_all();
   for (Running& running : threads) running.thread.join();
+}
+
+bool LowPriorityThreads::sleep(base::Duration time) {
+  std::unique_lock lock(mutex_);
+  return !joining_.wait_for(lock, time, [this]() ETCDPP_WITH_LOCK(mutex_) { return joined_; });
 }
 
 }  // namespace etcdpp::server

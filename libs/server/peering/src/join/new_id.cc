@@ -24,22 +24,22 @@ namespace etcdpp::server {
 
 namespace {
 
-constexpr base::Duration kListPatience = std::chrono::seconds(2);
-constexpr base::Duration kWishPause = std::chrono::milliseconds(250);
+constexpr base::Duration kMemberListTimeout = std::chrono::seconds(2);
+constexpr base::Duration kReplacementRetryInterval = std::chrono::milliseconds(250);
 
-/// The peer port of a member that has no id. It answers nothing but the question for its wish.
-class WishPort {
+/// Serves the peer port while the member has no ID, only to let the leader confirm the replacement request.
+class ConfirmationServer {
  public:
-  explicit WishPort(const base::Clock& clock) : thread_(1, clock, "wish") {
-    http_.handle(kWishPath, [this](net::HttpExchangePtr exchange) {
+  explicit ConfirmationServer(const base::Clock& clock) : thread_(1, clock, "replace") {
+    http_.handle(kPendingReplacementPath, [this](net::HttpExchangePtr exchange) {
       const std::lock_guard lock(mutex_);
-      exchange->respond(net::HttpResponse::json(200, wish_));
+      exchange->respond(net::HttpResponse::json(200, request_));
     });
     thread_.start();
   }
-  WishPort(const WishPort&) = delete;
-  WishPort& operator=(const WishPort&) = delete;
-  ~WishPort() {
+  ConfirmationServer(const ConfirmationServer&) = delete;
+  ConfirmationServer& operator=(const ConfirmationServer&) = delete;
+  ~ConfirmationServer() {
     listeners_.clear();
     thread_.stop();
   }
@@ -53,14 +53,14 @@ class WishPort {
     }
     return {};
   }
-  void tell(const ReplacementWish& wish) {
+  void set_request(const ReplacementRequest& request) {
     const std::lock_guard lock(mutex_);
-    wish_ = encode_wish(wish);
+    request_ = encode_replacement(request);
   }
 
  private:
   std::mutex mutex_;
-  std::string wish_ ETCDPP_GUARDED_BY(mutex_);
+  std::string request_ ETCDPP_GUARDED_BY(mutex_);
   net::HttpServer http_;
   net::IoThreads thread_;
   std::vector<std::unique_ptr<net::Listener>> listeners_;
@@ -76,25 +76,25 @@ class NewId {
         logger_(logger),
         questions_(clock, tls, config::peer_source_address(config)),
         port_(clock),
-        wish_(read_wish(env, config).value_or(ReplacementWish{})) {}
+        request_(read_replacement(env, config).value_or(ReplacementRequest{})) {}
 
   base::Result<std::optional<Joining>> get() {
     ETCDPP_TRY(read_flags());
     std::optional<RunningCluster> cluster = ask_members();
-    if (!cluster && wish_.old_id == raft::kNone) return std::nullopt;
+    if (!cluster && request_.old_id == raft::kNone) return std::nullopt;
     ETCDPP_TRY(port_.open(config_, tls_, logger_));
     for (;; cluster = ask_members()) {
       if (cluster) {
-        ETCDPP_TRY(renew_wish(*cluster));
+        ETCDPP_TRY(update_request(*cluster));
         if (const MemberRecord* const next = successor_in(*cluster)) return join_as(next->id, *cluster, logger_);
-        if (wish_.peer_urls.empty())
+        if (request_.peer_urls.empty())
           return base::Error(Errc::kRemovedMember,
                              "to add this machine again, run `etcdppctl member add`, and start it again");
         ETCDPP_TRY(ask_leader(*cluster));
       } else {
         wait_because("no other member of its cluster answers");
       }
-      std::this_thread::sleep_for(kWishPause);
+      std::this_thread::sleep_for(kReplacementRetryInterval);
     }
   }
 
@@ -112,14 +112,14 @@ class NewId {
   }
 
   bool has_own_urls(const MemberRecord& member) const {
-    if (!wish_.peer_urls.empty()) return std::ranges::is_permutation(member.peer_urls, wish_.peer_urls);
+    if (!request_.peer_urls.empty()) return std::ranges::is_permutation(member.peer_urls, request_.peer_urls);
     return same_urls(member.peer_urls, config::url_texts(config_.initial_advertise_peer_urls));
   }
 
   /// The member that this one was, according to the cluster.
   const MemberRecord* former_self_in(const RunningCluster& cluster) const {
     const auto found = std::ranges::find_if(cluster.members, [&](const MemberRecord& member) {
-      return member.id == wish_.old_id ||
+      return member.id == request_.old_id ||
              (!member.client_urls.empty() && member.name == config_.name && has_own_urls(member));
     });
     return found == cluster.members.end() ? nullptr : &*found;
@@ -127,53 +127,53 @@ class NewId {
 
   const MemberRecord* successor_in(const RunningCluster& cluster) const {
     const auto found = std::ranges::find_if(cluster.members, [this](const MemberRecord& member) {
-      return member.id != wish_.old_id && !member.started() && has_own_urls(member);
+      return member.id != request_.old_id && !member.started() && has_own_urls(member);
     });
     return found == cluster.members.end() ? nullptr : &*found;
   }
 
   std::optional<RunningCluster> ask_members() {
     const auto is_own = [this](const RunningCluster& cluster) {
-      if (wish_.old_id != raft::kNone) return cluster.id == wish_.cluster_id;
+      if (request_.old_id != raft::kNone) return cluster.id == request_.cluster_id;
       // With another token, the operator wants a new cluster.
       return cluster.id == founded_cluster_.value_or(cluster.id) && former_self_in(cluster) != nullptr;
     };
     // The leader's list comes first, because that of a member which is cut off may be old.
     std::vector<std::string> urls = leader_urls_;
     urls.insert(urls.end(), others_.begin(), others_.end());
-    auto cluster = find_cluster(questions_, urls, kListPatience, is_own);
+    auto cluster = find_cluster(questions_, urls, kMemberListTimeout, is_own);
     return cluster && is_own(*cluster) ? cluster : std::nullopt;
   }
 
-  base::Result<> renew_wish(const RunningCluster& cluster) {
+  base::Result<> update_request(const RunningCluster& cluster) {
     if (const MemberRecord* const self = former_self_in(cluster)) {
-      // A founder has had a vote, even if it was emptied again while it was a learner.
-      const ReplacementWish renewed{.cluster_id = cluster.id,
-                                    .old_id = self->id,
-                                    .peer_urls = self->peer_urls,
-                                    .votes = wish_.votes || !self->is_learner || founded_cluster_ == cluster.id};
-      if (std::exchange(wish_, renewed) != renewed) {
+      // An initial member was a voter, even if it lost its data again while it was a learner.
+      const ReplacementRequest renewed{.cluster_id = cluster.id,
+                                       .old_id = self->id,
+                                       .peer_urls = self->peer_urls,
+                                       .votes = request_.votes || !self->is_learner || founded_cluster_ == cluster.id};
+      if (std::exchange(request_, renewed) != renewed) {
         logger_.warn("this member has run before, and its data are lost; it asks the leader for a new id",
-                     {{"old-member-id", base::hex(wish_.old_id)}, {"data-dir", config_.effective_data_dir()}});
-        ETCDPP_TRY(write_wish(env_, config_, wish_));
+                     {{"old-member-id", base::hex(request_.old_id)}, {"data-dir", config_.effective_data_dir()}});
+        ETCDPP_TRY(write_replacement(env_, config_, request_));
       }
     }
-    port_.tell(wish_);
+    port_.set_request(request_);
     return {};
   }
 
   base::Result<> ask_leader(const RunningCluster& cluster) {
     for (const MemberRecord& member : cluster.members) {
       if (member.is_learner || has_own_urls(member)) continue;
-      const auto told = questions_.ask(member.peer_urls, wish_request(wish_), config_.request_timeout());
-      if (!told || (told->status != 200 && told->status != 403 && told->status != 503)) continue;
+      const auto response = questions_.ask(member.peer_urls, replacement_post(request_), config_.request_timeout());
+      if (!response || (response->status != 200 && response->status != 403 && response->status != 503)) continue;
       leader_urls_ = member.peer_urls;
-      if (told->status == 403)
+      if (response->status == 403)
         return base::Error(Errc::kCannotJoin,
                            fmt::format("member {0:x} has lost its data, and the leader refuses it a new id: {1}; run "
                                        "`etcdppctl member replace {0:x}`, and start it again",
-                                       wish_.old_id, told->body));
-      if (told->status == 503) wait_because(told->body);
+                                       request_.old_id, response->body));
+      if (response->status == 503) wait_because(response->body);
       return {};
     }
     leader_urls_.clear();
@@ -192,8 +192,8 @@ class NewId {
   const std::shared_ptr<net::Tls> tls_;
   base::Logger& logger_;
   Questions questions_;
-  WishPort port_;
-  ReplacementWish wish_;
+  ConfirmationServer port_;
+  ReplacementRequest request_;
   std::set<std::string> others_;
   std::vector<std::string> leader_urls_;
   /// The id that the flags give, with --initial-cluster-state=new.

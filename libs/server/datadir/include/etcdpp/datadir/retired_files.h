@@ -11,7 +11,7 @@ namespace etcdpp::server {
 /// The start of a member under a new id (state/replacement.h) asks these questions about its directory.
 
 /// A finding if the directory has files that must be set aside before the member gets a new id: those of the id that
-/// its wish retires, or, with --self-repair=replace, a database that has lost both its log and its promises.
+/// its request retires, or, with --self-repair=replace, a database that has lost both its log and its promises.
 std::optional<repair::Finding> find_retired_files(const config::Config& config, base::Env& env);
 
 /// Whether a directory without a member may ask for a new id. That needs --self-repair=replace. It must not come from

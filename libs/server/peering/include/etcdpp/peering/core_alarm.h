@@ -6,9 +6,9 @@
 
 namespace etcdpp::server {
 
-/// Makes an I/O thread take a turn at a given time, after which it runs the loops of the member (Peers::wake_at).
+/// A timer that wakes an I/O thread, so that it runs the member's event loops at a given time (Peers::wake_at).
 ///
-/// Threads: set() from any thread. Ownership: it must exist until the thread has run its last task.
+/// Threads: set() from any thread. The timer must exist until the I/O thread has run its last task.
 class CoreAlarm final : private net::Timer {
  public:
   explicit CoreAlarm(net::IoThread& thread) : thread_(thread) {}

@@ -9,11 +9,11 @@ namespace etcdpp::server {
 
 class Member;
 
-/// The request with which a member tells another one how much room it has: `POST /etcdpp/room`, with its id and its
-/// DiskSpace in headers. etcd and earlier releases answer 404, which does no harm.
+/// Builds `POST /etcdpp/room`, which tells a peer whether this member is running out of disk space. etcd and older
+/// releases respond with 404, which is harmless.
 net::OutgoingRequest disk_space_report(raft::NodeId self, DiskSpace room);
 
-/// Passes such requests of other members on to `member`.
+/// Passes the reports of peers to `member`.
 void add_disk_space_endpoint(net::HttpServer& server, Member& member);
 
 }  // namespace etcdpp::server

@@ -18,21 +18,18 @@ namespace etcdpp::server {
 class Member;
 class PeerNetwork;
 
-/// Sends the renewals of a follower's clients to the leader. In etcd's protocol, each renewal occupies a connection for
-/// a round trip. So renewals that come at about the same time travel as one request, which delays them by at most a
-/// sixteenth of the round trip. If the leader does not know such requests, like etcd, each renewal has its own.
+/// Forwards lease renewals from a follower to the leader in batches (`POST /etcdpp/leases`, see
+/// docs/formats/peer-requests.md). In etcd's protocol, each renewal occupies a connection for a round trip. Batching
+/// delays a renewal by at most a sixteenth of a round trip. If the leader does not support batches, each renewal is
+/// sent separately.
 ///
-/// The request is POST /etcdpp/leases. It and its answer are a LeaseCheckpointRequest, which serves as a list of pairs:
-/// the id of a lease, and in the answer its TTL, 0 if there is no such lease, or one of the two negative numbers below.
-///
-/// Threads: the I/O thread of the peer port. Limit: each renewal belongs to an open call, and a request has at most
-/// kMaxRenewals.
+/// Threads: the I/O thread of the peer port. The queue is bounded, because each renewal belongs to an open client call.
 class LeaseBatches final : private net::Timer {
  public:
   static constexpr std::size_t kMaxRenewals = 2048;
-  /// The member that was asked does not lead, or could not decide in time.
+  /// Sent instead of a TTL if the receiver is not the leader, or has timed out.
   static constexpr std::int64_t kRefused = -1;
-  /// The renewal waits for the log or for apply. The others must not wait with it, so it is repeated alone.
+  /// Sent instead of a TTL if the renewal is still pending. The follower repeats it separately.
   static constexpr std::int64_t kUndecided = -2;
 
   LeaseBatches(PeerNetwork& network, net::IoThread& thread) : network_(network), thread_(thread) {}
@@ -56,10 +53,10 @@ class LeaseBatches final : private net::Timer {
   raft::NodeId leader_ = raft::kNone;
   std::vector<Renewal> gathered_;  // for leader_
   base::Instant next_batch_{};
-  base::Instant alone_until_{};  // leader_ knows no batches; it is tried again then, since it may have been upgraded
+  base::Instant alone_until_{};  // when to try batching again with a leader that did not support it
 };
 
-/// Lets the member answer these requests. It must outlive the server.
+/// Serves batches on the leader. The member must outlive the server.
 void add_lease_batch_endpoint(net::HttpServer& server, Member& member);
 
 }  // namespace etcdpp::server

@@ -25,18 +25,18 @@ using AskPeer = std::function<void(net::OutgoingRequest, Done<PeerAnswer>)>;
 /// Asks with requests that etcd answers too, also while it has no leader.
 void ask_about_store(const AskPeer& ask, std::uint64_t cluster_id, std::function<void(PeerStore)> done);
 
-/// Keeps a member that has begun empty from taking its store for that of members who were restored from a snapshot.
+/// Keeps a member that started empty from silently joining members that were restored from a snapshot.
 ///
-/// With the same flags, both kinds of members have the same ids, and the same first entries, one for each member. So
-/// raft takes them for equal, although the restored ones have data before the first entry. Until a member has more than
-/// these entries, the guard stands between its raft and the network:
+/// With the same flags, both kinds have the same IDs and the same bootstrap entries. Raft therefore considers them
+/// equal, although only the restored ones have data. While a member has only its bootstrap entries, the guard filters
+/// its Raft messages:
 ///
-/// - The member tells a leader that its log is empty. A leader that has begun empty too then sends the first entries,
-///   which shows that it has no data before them. A restored one cannot, and sends its database.
-/// - The member asks only empty members for their votes, and none once it has seen one with data. In a cluster that
-///   has begun empty, such a member has a longer log, and so has one in each majority.
+/// - The member tells the leader that its Raft log is empty. A leader that started empty resends the bootstrap entries.
+///   A restored leader does not have them, and sends its database.
+/// - The member requests votes only from empty members, and stops campaigning once it has seen one with data. This is
+///   harmless in a cluster that started empty, where a quorum then has a longer Raft log anyway.
 ///
-/// It stores nothing: after a restart, the log shows whether the doubt remains. Threads: any.
+/// The guard has no persistent state. Threads: any.
 class OriginGuard {
  public:
   struct Ports {
@@ -48,16 +48,14 @@ class OriginGuard {
     std::function<void(raft::Message)> send;
   };
 
-  /// `first_entries` is the length of a log that has only the first entries, with an empty store. With 0, there is no
-  /// doubt, and the guard lets everything pass.
+  /// `first_entries` is the number of bootstrap entries if the member has nothing else. 0 disables the guard.
   OriginGuard(raft::Index first_entries, Ports ports);
 
-  /// Takes the requests for votes out of `messages`, and sends them when their recipients have said that they are
-  /// empty.
+  /// Removes vote requests from `messages`, and sends each once its recipient has confirmed that it is empty.
   void hold_back_campaign(std::vector<raft::Message>& messages);
-  /// Returns what raft gets for this message of another member.
+  /// Filters an incoming message, and returns the message to pass to Raft.
   raft::Message admit(raft::Message message);
-  /// Refuses a database that ends with the first entries. Raft would drop it, and report that this member has it.
+  /// Refuses a snapshot at the last bootstrap entry. Raft would ignore it, and yet acknowledge it.
   base::Result<> admit_snapshot(raft::NodeId from, raft::Index index);
 
  private:

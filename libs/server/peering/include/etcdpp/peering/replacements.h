@@ -16,16 +16,17 @@
 
 namespace etcdpp::server {
 
-/// A member posts its wish to the first path of the leader. The leader acts only if it gets the same wish from the
-/// second path at the member's peer URL. Status 200 means that a step was made, and 403 that none will be.
+/// A member that needs a new ID posts its request to kReplacePath at the leader. The leader acts only if it gets the
+/// same request from kPendingReplacementPath at the member's peer URL (docs/formats/peer-requests.md).
 inline constexpr const char* kReplacePath = "/etcdpp/replace";
-inline constexpr const char* kWishPath = "/etcdpp/replace/wish";
-net::OutgoingRequest wish_request(const ReplacementWish& wish);
+inline constexpr const char* kPendingReplacementPath = "/etcdpp/replace/wish";
+net::OutgoingRequest replacement_post(const ReplacementRequest& request);
 
-/// The part of a running member in replacements under a new id (state/replacement.h). As the leader, it makes the steps
-/// that others ask for, one at a time. As the new learner, it asks for its promotion. join/new_id.h comes before that.
+/// Replaces a member that has lost its data with one under a new ID (state/replacement.h). On the leader, it performs
+/// the requested membership changes one at a time. On the new learner, it asks for promotion. Before the learner
+/// exists, join/new_id.h sends the requests.
 ///
-/// Threads: that of the peer port; create it before the port is served. Ownership: the arguments must outlive it.
+/// Threads: the I/O thread of the peer port. Create it before that port is served. The arguments must outlive it.
 class Replacements final : private net::Timer {
  public:
   Replacements(const Basics& basics, const Cluster& cluster, base::Env& env, PeerNetwork& network,
@@ -37,10 +38,10 @@ class Replacements final : private net::Timer {
  private:
   void answer(net::HttpExchangePtr exchange);
   /// The reason why this request can never be granted, if there is one.
-  std::optional<std::string> objection(const net::HttpRequest& request, const ReplacementWish& wish) const;
-  base::Result<ReplacementStep> next_step(const ReplacementWish& wish) const;
-  void confirm(const ReplacementWish& wish, Done<void> done);
-  void make_step(const ReplacementWish& wish, Done<void> done);
+  std::optional<std::string> permanent_refusal(const net::HttpRequest& http, const ReplacementRequest& request) const;
+  base::Result<ReplacementStep> next_step(const ReplacementRequest& request) const;
+  void confirm(const ReplacementRequest& request, Done<void> done);
+  void make_step(const ReplacementRequest& request, Done<void> done);
 
   void on_timer() override;
   void ask_for_promotion();
@@ -52,7 +53,7 @@ class Replacements final : private net::Timer {
   net::IoThread& thread_;
   const MemberChanges& changes_;
   bool stepping_ = false;
-  std::optional<ReplacementWish> own_wish_;
+  std::optional<ReplacementRequest> own_request_;
   std::string last_refusal_;
   std::atomic<bool> in_progress_{false};
 };

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <atomic>
-#include <condition_variable>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -39,7 +38,7 @@ class RestoreGuard {
     Member& member;
     repair::KnownLoss loss;
     std::shared_ptr<net::Tls> tls;
-    /// As in RepairWatch::Ports. If it is null, the member fails instead.
+    /// As in RepairMonitor::Ports. If it is null, the member fails instead.
     std::function<void(const repair::Finding&)> restart;
   };
   /// The member must not run yet.
@@ -68,17 +67,13 @@ class RestoreGuard {
   Origin ask(Questions& questions, const std::vector<std::string>& urls) const;
   base::Result<> trust(const std::set<raft::NodeId>& peers);
   base::Result<> yield_to(raft::NodeId leader) const;
-  /// Returns false after stop().
-  bool sleep(base::Duration time);
 
   const Ports ports_;
   const raft::Index restored_index_;
   /// The last peer that has sent a message which only leaders send.
   std::atomic<raft::NodeId> leader_{raft::kNone};
   std::mutex mutex_;
-  std::condition_variable woken_;
   std::set<raft::NodeId> trusted_ ETCDPP_GUARDED_BY(mutex_);
-  bool stopped_ ETCDPP_GUARDED_BY(mutex_) = false;
   LowPriorityThreads thread_{"restore"};
 };
 

@@ -13,14 +13,13 @@
 
 namespace etcdpp::server {
 
-/// Notices a data directory that was emptied or rolled back, before the member votes.
+/// Detects that the data directory was wiped or reverted to an old copy, before the member votes.
 ///
-/// Each member remembers, while it runs, the highest term in which another one has voted, led or acknowledged, and the
-/// highest committed entry that it has acknowledged. A member that starts holds back the first messages, and asks the
-/// others for these. One that has just founded the cluster asks whether it has served before. Without an answer, the
-/// messages pass, so a rollback can still go unnoticed.
+/// Each member keeps in memory the highest term and committed index that each peer has acknowledged. A starting member
+/// delays incoming Raft messages, and compares what its peers remember with its own WAL. A newly bootstrapped member
+/// asks whether it has served before. If no peer responds, a rollback goes unnoticed.
 ///
-/// Threads: that of the peer port. Limit: beyond kMaxHeld messages, further ones are dropped.
+/// Threads: the I/O thread of the peer port. At most kMaxHeld messages are delayed; further ones are dropped.
 class RollbackGuard {
  public:
   static constexpr std::size_t kMaxHeld = 64;
@@ -38,20 +37,20 @@ class RollbackGuard {
     std::function<void(const net::OutgoingRequest&, std::move_only_function<void(Answers)>)> ask_others;
     /// Gets the messages that were held back.
     std::function<void(raft::Message)> release;
-    /// Gets the evidence. No message passes afterwards.
+    /// Called with a description of the rollback. All messages are blocked afterwards.
     std::function<void(const std::string&)> on_rollback;
   };
 
-  /// Without `start`, it only remembers for the others, which ask at `server`.
+  /// Without `start`, the guard checks nothing, and only answers the requests of peers on `server`.
   RollbackGuard(std::optional<Start> start, net::HttpServer& server, Ports ports);
 
-  /// Returns whether raft may have the message now. Otherwise it is taken.
+  /// Returns whether the message may go to Raft now. Otherwise the guard takes ownership of it.
   bool admit(raft::Message& message);
   /// Whether messages pass. A snapshot must wait for that too.
   bool is_open() const { return !start_; }
-  /// Call it when another member says that this id was removed. An emptied member that reaches nobody founds the
-  /// cluster again, under an id that an earlier replacement may have retired. So if this directory has never taken part
-  /// in the cluster, the guard reports a rollback and returns true.
+  /// Call it when a peer reports that this ID was removed. A wiped member that reaches no peer bootstraps again with
+  /// its initial ID, which an earlier replacement may have removed. So if this directory has never taken part in the
+  /// cluster, the guard reports a rollback and returns true.
   bool take_removal_as_rollback();
 
  private:

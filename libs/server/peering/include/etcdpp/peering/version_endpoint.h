@@ -7,9 +7,8 @@
 
 namespace etcdpp::server {
 
-/// Answers /version, which exists on the ports for clients and for other members. Other members are told
-/// offered_version() as the version of this server, so that any leader, of etcd too, respects the version that this
-/// member holds.
+/// Serves /version on the client and peer ports. Peers get offered_version() as the server version, so that no leader,
+/// including etcd, raises the cluster version above `held_version`.
 void answer_version(const Cluster& cluster, net::HttpExchangePtr exchange, std::string_view held_version = {});
 
 }  // namespace etcdpp::server

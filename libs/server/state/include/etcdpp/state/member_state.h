@@ -54,7 +54,7 @@ struct MemberState {
 
   /// The member has set its files aside, and has not caught up again. It serves no clients.
   std::atomic<bool> refilling{false};
-  /// Damage was found in its files, and it runs on until it can repair itself (RepairWatch).
+  /// Damage was found in its files, and it runs on until it can repair itself (RepairMonitor).
   std::atomic<bool> damaged{false};
   /// The repairs of this data directory. They do not change after the bootstrap.
   struct Repairs {

@@ -1,11 +1,13 @@
 #pragma once
 
+#include <condition_variable>
 #include <functional>
 #include <list>
 #include <mutex>
 #include <string>
 #include <thread>
 
+#include <etcdpp/base/clock.h>
 #include <etcdpp/base/guarded.h>
 #include <etcdpp/base/result.h>
 
@@ -27,6 +29,8 @@ class LowPriorityThreads {
   base::Result<> start(std::move_only_function<void()> work);
   /// Waits until all work has ended. Make it end soon before you call this.
   void join();
+  /// Lets the work pause. Returns false, without further delay, once join() has been called.
+  bool sleep(base::Duration time);
 
  private:
   struct Running {
@@ -36,6 +40,7 @@ class LowPriorityThreads {
 
   const std::string name_;
   std::mutex mutex_;
+  std::condition_variable joining_;
   std::list<Running> threads_ ETCDPP_GUARDED_BY(mutex_);
   bool joined_ ETCDPP_GUARDED_BY(mutex_) = false;
 };

@@ -13,13 +13,13 @@
 
 namespace etcdpp::server {
 
-/// Gets a new id for a member without a log that has run before, or has a wish (--self-repair=replace).
+/// Obtains a new ID for a member that has run before and lost its WAL, or that has an unfinished replacement
+/// (--self-repair=replace).
 ///
-/// It asks the leader to remove the old id and to add a learner (state/replacement.h). Meanwhile it answers at the peer
-/// port, but only to confirm that wish. The result is empty if there is nothing to replace; ask_cluster() then decides.
+/// It asks the leader to remove the old ID and add a learner. Meanwhile it listens on the peer port, which must be
+/// free, so that the leader can confirm the request. The result is empty if there is nothing to replace.
 ///
-/// Threads: it waits for as long as the others have no majority or no leader of etcdpp, and logs why. The peer port
-/// must not be bound. The errors are single lines that say what to do.
+/// It blocks, and logs why, while the cluster has no quorum or its leader does not run etcdpp.
 base::Result<std::optional<Joining>> ask_for_new_id(const config::Config& config, base::Env& env,
                                                     const std::shared_ptr<net::Tls>& tls, const base::Clock& clock,
                                                     base::Logger& logger);

@@ -15,7 +15,7 @@ namespace etcdpp::server {
 ///
 /// Threads: it may block for ever, and says so in the log. The error is kRemovedMember if the cluster no longer has
 /// this member.
-base::Result<std::vector<MemberRecord>> wait_for_sound_member(const RepairOptions& options, const RepairPlan& plan,
-                                                              std::shared_ptr<net::Tls> tls);
+base::Result<std::vector<MemberRecord>> wait_for_donor(const RepairOptions& options, const RepairPlan& plan,
+                                                       std::shared_ptr<net::Tls> tls);
 
 }  // namespace etcdpp::server

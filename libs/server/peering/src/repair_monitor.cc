@@ -1,4 +1,4 @@
-#include <etcdpp/peering/repair_watch.h>
+#include <etcdpp/peering/repair_monitor.h>
 
 #include <fmt/format.h>
 
@@ -23,7 +23,7 @@ constexpr base::Duration kTellProgressEach = std::chrono::seconds(5);
 
 }  // namespace
 
-void RepairWatch::add_endpoint(net::HttpServer& peer_port) {
+void RepairMonitor::add_endpoint(net::HttpServer& peer_port) {
   peer_port.handle(kConditionPath, [&state = ports_.member.state()](net::HttpExchangePtr exchange) {
     if (exchange->request().method != "GET") return exchange->respond(net::method_not_allowed());
     const std::string_view condition = state.refilling                   ? kRefillingCondition
@@ -33,11 +33,11 @@ void RepairWatch::add_endpoint(net::HttpServer& peer_port) {
   });
 }
 
-void RepairWatch::start() {
+void RepairMonitor::start() {
   const MemberState& state = ports_.member.state();
   if (!state.refilling) return;
   static_cast<void>(threads_.start([this, &state] {
-    while (rest(kTellProgressEach) && state.refilling)
+    while (threads_.sleep(kTellProgressEach) && state.refilling)
       ports_.member.basics().logger.warn(
           state.has_leader() ? "this member is still refilling"
                              : "this member is still refilling, and waits for the others to elect a leader. If they "
@@ -46,21 +46,11 @@ void RepairWatch::start() {
   }));
 }
 
-void RepairWatch::stop() {
-  {
-    const std::lock_guard lock(mutex_);
-    stopped_ = true;
-  }
-  woken_.notify_all();
+void RepairMonitor::stop() {
   threads_.join();
 }
 
-bool RepairWatch::rest(base::Duration time) {
-  std::unique_lock lock(mutex_);
-  return !woken_.wait_for(lock, time, [this]() ETCDPP_WITH_LOCK(mutex_) { return stopped_; });
-}
-
-base::Result<> RepairWatch::report(repair::Finding finding) {
+base::Result<> RepairMonitor::report(repair::Finding finding) {
   Member& member = ports_.member;
   const bool requested = finding.kind == repair::Finding::Kind::kRequested;
   const auto refuse = [](const char* why) { return base::Error(repair::Errc::kNotRepaired, why); };
@@ -79,20 +69,20 @@ base::Result<> RepairWatch::report(repair::Finding finding) {
   return started;
 }
 
-void RepairWatch::withdraw_damage() {
+void RepairMonitor::withdraw_damage() {
   const std::lock_guard lock(mutex_);
   if (requested_ || !ports_.member.state().damaged) return;
   ports_.member.set_damaged(false);
   ports_.member.basics().logger.warn("a full scrub has found no damage, so this member no longer needs a repair");
 }
 
-bool RepairWatch::end_if_withdrawn() {
+bool RepairMonitor::end_if_withdrawn() {
   const std::lock_guard lock(mutex_);
   pursuing_ = ports_.member.state().damaged;
   return !pursuing_;
 }
 
-void RepairWatch::pursue(const repair::Finding& finding) {
+void RepairMonitor::pursue(const repair::Finding& finding) {
   Member& member = ports_.member;
   base::Logger& logger = member.basics().logger;
   const bool requested = finding.kind == repair::Finding::Kind::kRequested;
@@ -119,13 +109,13 @@ void RepairWatch::pursue(const repair::Finding& finding) {
     if (std::exchange(told, why) != why)
       logger.error("this member needs a repair, and runs on until the others can do without it",
                    {{"finding", finding.what}, {"reason", why}});
-    if (!rest(kAskAgainAfter)) return;
+    if (!threads_.sleep(kAskAgainAfter)) return;
   }
   logger.warn("this member stops for a repair, and starts again", {{"finding", finding.what}});
   ports_.restart(finding);
 }
 
-void RepairWatch::leave_damage_behind() {
+void RepairMonitor::leave_damage_behind() {
   Member& member = ports_.member;
   const auto done = std::make_shared<std::atomic<bool>>(false);
   // An empty request about alarms only lists them.
@@ -137,11 +127,11 @@ void RepairWatch::leave_damage_behind() {
       member.tasks());
   member.wake_core();
   const base::Instant deadline = member.clock().now() + 2 * member.config().request_timeout();
-  while (!*done && member.clock().now() < deadline && rest(kShortRest)) {
+  while (!*done && member.clock().now() < deadline && threads_.sleep(kShortRest)) {
   }
 }
 
-std::string RepairWatch::objection(Questions& questions) const {
+std::string RepairMonitor::objection(Questions& questions) const {
   const MemberState& state = ports_.member.state();
   const auto facts = ports_.member.facts();
   if (facts->membership.is_last_voter(state.member_id)) return {};

@@ -1,4 +1,4 @@
-#include <etcdpp/peering/sound_member.h>
+#include <etcdpp/peering/donor_search.h>
 
 #include <algorithm>
 #include <set>
@@ -60,8 +60,8 @@ PeerCondition ask_condition(Questions& questions, const std::vector<std::string>
   return found;
 }
 
-base::Result<std::vector<MemberRecord>> wait_for_sound_member(const RepairOptions& options, const RepairPlan& plan,
-                                                              std::shared_ptr<net::Tls> tls) {
+base::Result<std::vector<MemberRecord>> wait_for_donor(const RepairOptions& options, const RepairPlan& plan,
+                                                       std::shared_ptr<net::Tls> tls) {
   const std::uint64_t self = plan.promises.member_id;
   const std::string data_dir = options.config.effective_data_dir();
   const std::set<std::string> urls = urls_of_other_voters(options.config, plan.promises);

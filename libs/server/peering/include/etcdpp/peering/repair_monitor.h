@@ -1,6 +1,5 @@
 #pragma once
 
-#include <condition_variable>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -25,7 +24,7 @@ class Questions;
 ///
 /// Threads: report() and withdraw_damage() from any; the rest in that of the owner. A thread of its own exists only
 /// while there is work.
-class RepairWatch {
+class RepairMonitor {
  public:
   struct Ports {
     Member& member;
@@ -36,10 +35,10 @@ class RepairWatch {
     /// How much of a database has arrived.
     std::function<std::uint64_t()> received_bytes;
   };
-  explicit RepairWatch(Ports ports) : ports_(std::move(ports)) {}
-  RepairWatch(const RepairWatch&) = delete;
-  RepairWatch& operator=(const RepairWatch&) = delete;
-  ~RepairWatch() { stop(); }
+  explicit RepairMonitor(Ports ports) : ports_(std::move(ports)) {}
+  RepairMonitor(const RepairMonitor&) = delete;
+  RepairMonitor& operator=(const RepairMonitor&) = delete;
+  ~RepairMonitor() { stop(); }
 
   /// Answers the question of other members about the condition of this one.
   void add_endpoint(net::HttpServer& peer_port);
@@ -62,13 +61,9 @@ class RepairWatch {
   void leave_damage_behind();
   /// Why this member must not stop now. Empty if it may.
   std::string objection(Questions& questions) const;
-  /// Returns false after stop().
-  bool rest(base::Duration time);
 
   const Ports ports_;
   std::mutex mutex_;
-  std::condition_variable woken_;
-  bool stopped_ ETCDPP_GUARDED_BY(mutex_) = false;
   bool pursuing_ ETCDPP_GUARDED_BY(mutex_) = false;
   bool requested_ ETCDPP_GUARDED_BY(mutex_) = false;
   LowPriorityThreads threads_{"repair"};
