@@ -180,14 +180,14 @@ std::string PastStates::missing_part(raft::Index wanted_after) const {
   const Stretch& before = *std::prev(next);
   const Way& last = **std::ranges::find_if(before.ways, [&](const Way* way) { return way->end() == before.end; });
   const std::string where = last.parts.empty() ? "" : ", which follows on what is in " + directory(last.parts.back());
-  if (next == stretches.end()) return "The log from entry " + std::to_string(before.end + 1) + " on is missing" + where + ". The newest entries are only in the data directory of a member, so name that too";
+  if (next == stretches.end()) return "The WAL from entry " + std::to_string(before.end + 1) + " on is missing" + where + ". The newest entries are only in the data directory of a member, so name that too";
   raft::Index last_missing = next->ways.front()->begin.index;
   for (const MemberFiles& files : history_.members) {
     if (!files.log) continue;
     for (const TermRun& run : files.log->runs)
       if (run.first > before.end + 1 && run.first <= last_missing) last_missing = run.first - 1;
   }
-  return "The log with the entries " + std::to_string(before.end + 1) + " to " + std::to_string(last_missing) + " is missing" + where;
+  return "The WAL with the entries " + std::to_string(before.end + 1) + " to " + std::to_string(last_missing) + " is missing" + where;
 }
 
 base::Error PastStates::unreachable(const PastTarget& target) {

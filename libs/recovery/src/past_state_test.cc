@@ -91,7 +91,7 @@ TEST_CASE("past states: each revision and each entry of a log can be made, and n
   const auto beyond = states.make({.revision = 47}, "");
   REQUIRE(!beyond);
   CHECK(beyond.error().code == Errc::kUnreachable);
-  CHECK(beyond.error().message().find("revision 47 cannot be reached; these revisions can: 1 to 46. The log from entry 51 on is missing") != std::string::npos);
+  CHECK(beyond.error().message().find("revision 47 cannot be reached; these revisions can: 1 to 46. The WAL from entry 51 on is missing") != std::string::npos);
 }
 
 TEST_CASE("past states: behind a gap, a database is the new beginning, and what is missing is named") {
@@ -111,7 +111,7 @@ TEST_CASE("past states: behind a gap, a database is the new beginning, and what 
   CHECK(late->revision == PastFixture::revision_at(47));
   const auto between = states.make({.revision = 30}, "");
   REQUIRE(!between);
-  CHECK_MESSAGE(between.error().message().find("these revisions can: 1 to 19 and 42 to 55. The log with the entries 21 to 40 is missing, which follows on what is in " + f.path + "/old") != std::string::npos,
+  CHECK_MESSAGE(between.error().message().find("these revisions can: 1 to 19 and 42 to 55. The WAL with the entries 21 to 40 is missing, which follows on what is in " + f.path + "/old") != std::string::npos,
                 between.error().message());
 
   PastStates only_new = f.states({"new"});

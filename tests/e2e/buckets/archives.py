@@ -161,7 +161,7 @@ def several_lives(store):
     burn(member)
     check("nothing else is deleted", {*before, f"{first}.copy"} <= set(store.keys("lives/")))
     ids = [life["life"] for life in lives(archive)]
-    check_equal("restore asks for a life", re.findall(r"--life (\w+)", restored(archive, *KEY, "--latest")), ids)
+    check_equal("restore asks for a life", re.findall(r"--timeline (\w+)", restored(archive, *KEY, "--latest")), ids)
     found = [restored(archive, *KEY, "--latest", "--life", life) for life in ids]
     check_equal("each has its own keys", found, [["a", "b"], ["a", "rolled back"], ["x", "y"]])
 

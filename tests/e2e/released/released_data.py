@@ -123,7 +123,7 @@ def open_all():
         empty.end()
         check(
             "a new cluster does not hide it",
-            f"--life {timeline}" in run(CTL, "restore", fixture.file("shared"), "--latest")[1],
+            f"--timeline {timeline}" in run(CTL, "restore", fixture.file("shared"), "--latest")[1],
         )
         restored(fixture, "chosen", "restore", fixture.file("shared"), "--life", timeline, "--latest")
 

@@ -36,14 +36,14 @@ std::vector<std::string> PastReport::reasons() const {
   if (!point) return found;
   const recovery::Way& way = point->way;
   if (!way.database) {
-    found.push_back("The database is built again from the first entry of the log.");
+    found.push_back("The database is built again from the first entry of the WAL.");
   } else {
     const recovery::DatabaseFacts& database = history.members[way.database->member].databases[way.database->database];
     found.push_back(database.path + " has revision " + std::to_string(way.revision) + ".");
   }
   for (const recovery::LogPart& part : way.parts) {
     if (part.first > point->index) break;
-    found.push_back("The log in " + history.members[part.member].directory + " gives the entries " + std::to_string(part.first) + " to " + std::to_string(std::min(part.last, point->index)) + ".");
+    found.push_back("The WAL in " + history.members[part.member].directory + " gives the entries " + std::to_string(part.first) + " to " + std::to_string(std::min(part.last, point->index)) + ".");
   }
   return found;
 }
@@ -59,7 +59,7 @@ std::vector<std::string> PastReport::notes() const {
   if (point && !moment && point->way.database && point->way.revision == point->revision)
     found.push_back("No older database is here, so leases, alarms and users are those of entry " + std::to_string(point->index) + ", which may have come after this revision.");
   for (const recovery::MemberFiles& files : history.members) {
-    if (files.log && !files.log->damage.empty()) found.push_back("The log in " + files.directory + " " + files.log->damage_text() + ".");
+    if (files.log && !files.log->damage.empty()) found.push_back("The WAL in " + files.directory + " " + files.log->damage_text() + ".");
     for (const recovery::DatabaseFacts& database : files.databases)
       if (!database.state.damage.empty()) found.push_back("The database " + database.path + " is damaged, and not used: " + database.state.damage + ".");
   }

@@ -52,7 +52,7 @@ std::optional<base::Error> shortfall_for(const Goal& goal, const PastSources& so
   if (const auto gap = std::ranges::find(gaps, nearest, &archive::Gap::before); gap != gaps.end()) {
     text += " There is a gap: " + archive::describe(*gap) + ".";
   } else if (nearest) {
-    text += fmt::format(" The log from entry {} on is missing.", nearest->index + 1);
+    text += fmt::format(" The WAL from entry {} on is missing.", nearest->index + 1);
   } else if (!reachable.empty()) {
     text += " An older database or snapshot is missing, or an archive that reaches further back.";
   }

@@ -109,8 +109,9 @@ Outcome<> PastSources::choose_timeline(const std::string& wanted) {
       return id == archive::id_of(one.timeline) || id == archive::folder_of(one.timeline);
     });
     if (found == timelines.end())
-      return fail(kError, fmt::format("no archive here has the life {}{}. Add one of these:{}", readable_message(id),
-                                      wanted.empty() ? " of the data directory" : "", list_of_timelines()));
+      return fail(kError,
+                  fmt::format("the archive does not have the timeline {}{}. Add one of these:{}", readable_message(id),
+                              wanted.empty() ? " of the data directory" : "", list_of_timelines()));
     timeline = &*found;
     if (!is_continued_by(*timeline)) older.clear();
     return {};
@@ -120,21 +121,21 @@ Outcome<> PastSources::choose_timeline(const std::string& wanted) {
     timeline = possible.front();
     return {};
   }
-  return fail(
-      kError,
-      "the archive has several lives, because a cluster has begun again or several share it. Add one of these:" +
-          list_of_timelines());
+  return fail(kError,
+              "the archive has several timelines, from restores or from clusters that share it. Add one of these:" +
+                  list_of_timelines());
 }
 
 std::string PastSources::list_of_timelines() {
   std::string text;
-  if (!older.empty()) text += fmt::format("\n  --life {:16}   what earlier releases have archived", kTimelineOfFormat1);
+  if (!older.empty())
+    text += fmt::format("\n  --timeline {:16}   the files archived by earlier releases", kTimelineOfFormat1);
   for (const archive::Catalog& catalog : reader.timelines()) {
     const wal::Moment& newest = catalog.items.back().end;
-    text +=
-        fmt::format("\n  --life {}   cluster {:x}, from {} to {}, up to revision {}", archive::id_of(catalog.timeline),
-                    catalog.timeline.cluster_id, base::rfc3339(catalog.timeline.began_milliseconds),
-                    base::rfc3339(newest.wall_milliseconds), newest.revision);
+    text += fmt::format("\n  --timeline {}   cluster {:x}, from {} to {}, up to revision {}",
+                        archive::id_of(catalog.timeline), catalog.timeline.cluster_id,
+                        base::rfc3339(catalog.timeline.began_milliseconds), base::rfc3339(newest.wall_milliseconds),
+                        newest.revision);
   }
   return text.empty() ? " (there is none)" : text;
 }

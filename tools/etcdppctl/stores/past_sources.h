@@ -15,10 +15,15 @@
 namespace etcdpp::ctl {
 
 inline constexpr FlagSpec kIdentityFlag{"identity", 0, FlagKind::kList, "",
-                                        "file with the secret key (of age) for what is encrypted"};
-inline constexpr FlagSpec kTimelineFlag{"life", 0, FlagKind::kText, "",
-                                        "id of the life to use, if an archive has several; `archive list` shows them"};
-/// The value of --life for the chapters of format 1, which have no id.
+                                        "file with the private age key that decrypts the backup"};
+inline constexpr FlagSpec kTimelineFlag{
+    "timeline", 0, FlagKind::kText, "",
+    "ID of the timeline to use if the archive has several; `archive list` shows them"};
+inline constexpr FlagSpec kLifeFlag{"life", 0, FlagKind::kText, "", "older name of --timeline"};
+inline const std::string& wanted_timeline(const Flags& flags) {
+  return flags.text(flags.changed("timeline") ? "timeline" : "life");
+}
+/// The value of --timeline for the chapters of format 1, which have no id.
 inline constexpr const char* kTimelineOfFormat1 = "format-1";
 
 /// The places that a user has named for the past of a cluster: archives, in directories or buckets, and other files.
@@ -28,8 +33,8 @@ class PastSources {
   static base::Result<PastSources> open(const std::vector<std::string>& places,
                                         const std::vector<std::string>& identity_files, base::ProgressBar& progress);
 
-  /// Decides on one timeline: that of --life, that of a data directory among the places, or the only one. Otherwise it
-  /// fails with a list.
+  /// Decides on one timeline: that of --timeline, that of a data directory among the places, or the only one. Otherwise
+  /// it fails with a list.
   Outcome<> choose_timeline(const std::string& wanted);
   /// Replaces the packed snapshots among `files` by plain copies in `scratch`.
   base::Result<> unpack_snapshots(const std::vector<std::string>& identity_files, const std::string& scratch,

@@ -151,7 +151,7 @@ base::Result<std::vector<Source>> way_sources(const std::vector<std::string>& pa
   std::ranges::move(recovery::doubts_about_last_writes(place.env, history->members), std::back_inserter(doubts));
   for (const recovery::MemberFiles& files : history->members) {
     if (files.log && !files.log->damage.empty())
-      doubts.push_back("The log in " + files.directory + " is damaged, so writes may be missing: " + files.log->damage +
+      doubts.push_back("The WAL in " + files.directory + " is damaged, so writes may be missing: " + files.log->damage +
                        ".");
   }
   std::vector<Source> sources;
@@ -183,7 +183,7 @@ base::Result<std::vector<Source>> file_sources(const std::vector<std::string>& p
   if (!all.empty()) return all;
   if (!sources) return sources;
   return base::Error(recovery::Errc::kUnreachable,
-                     "the log does not begin with the first entry, and no database comes before it; name an older "
+                     "the WAL does not begin with the first entry, and no database comes before it; name an older "
                      "snapshot or an archive as well");
 }
 

@@ -50,7 +50,7 @@ archive::Timeline Timelines::adopt(const archive::Timeline& timeline,
   const std::lock_guard changing(changing_);
   if (const auto present = known(); present > unless_after || present == timeline) return *present;
   if (const auto written = archive::write_timeline(env_, basics_.config.effective_data_dir(), timeline); !written)
-    basics_.logger.warn("the life of the archive was not noted, so the next start may begin another one",
+    basics_.logger.warn("failed to save the archive's timeline, so the next start may begin a new one",
                         {{"error", written.error().message()}});
   const std::lock_guard lock(mutex_);
   timeline_ = timeline;

@@ -46,7 +46,7 @@ nlohmann::ordered_json timeline_json(const archive::Catalog& catalog) {
 
 std::string timeline_text(const archive::Catalog& catalog) {
   std::string text =
-      fmt::format("Life {} of cluster {:x} began at {}, and has {} of {}.\n", archive::id_of(catalog.timeline),
+      fmt::format("Timeline {} of cluster {:x} began at {}, and has {} of {}.\n", archive::id_of(catalog.timeline),
                   catalog.timeline.cluster_id, base::rfc3339(catalog.timeline.began_milliseconds),
                   counted(catalog.items.size(), "object"), base::human_bytes(stored_bytes_of(catalog)));
   const archive::Coverage coverage = catalog.coverage();
@@ -64,16 +64,16 @@ Outcome<> run_archive_list(Session& session) {
   base::ProgressBar progress(clock, base::ProgressBar::standard_error());
   auto sources = open_named_archives(session, false, progress);
   if (!sources) return std::unexpected(sources.error());
-  const std::string& wanted = session.flags.text("life");
+  const std::string& wanted = wanted_timeline(session.flags);
   if (auto chosen = wanted.empty() ? Outcome<>() : sources->choose_timeline(wanted); !chosen) return chosen;
   auto timelines = nlohmann::ordered_json::array();
   std::string text;
   for (const std::string& place : sources->older)
-    text += "Earlier releases have archived here too. This shows what can be reached with their files:\n  " +
+    text += "The archive also has files from earlier releases. To see what they can restore, run:\n  " +
             base::ShellCommand(session.program)
                 .word("restore")
                 .path(place)
-                .flag("--life", kTimelineOfFormat1)
+                .flag("--timeline", kTimelineOfFormat1)
                 .word("--dry-run")
                 .text() +
             "\n";
@@ -98,7 +98,7 @@ Outcome<PastSources> open_named_archives(const Session& session, bool may_be_emp
   if (may_be_empty) sources->files.clear();
   if (!sources->files.empty())
     return fail(kError, readable_message(sources->files.front()) +
-                            " has no archive; name the value of --wal-archive, and look at the log of its member");
+                            " has no archive; pass the value of --wal-archive, and check the member's log for errors");
   return *std::move(sources);
 }
 
@@ -110,14 +110,13 @@ Command archive_commands() {
           .run = {},
           .children = {{.name = "list",
                         .group = nullptr,
-                        .summary = "Shows the lives in an archive, the moments that can be reached, and the gaps",
+                        .summary = "Lists the timelines in an archive, with their restorable times and gaps",
                         .arguments = "<archive>...",
-                        .details =
-                            "Shows the lives in an archive, the moments that can be reached, and the gaps. It reads\n"
-                            "only the names of the objects, and needs neither a key nor a cluster.",
+                        .details = "Lists the timelines in an archive, with their restorable times and gaps. It reads\n"
+                                   "only the names of the objects, and needs neither a key nor a cluster.",
                         .examples = "$ etcdppctl archive list s3://backups/etcd\n"
                                     "$ etcdppctl archive list /var/backups/etcd-archive -w json",
-                        .flags = {kIdentityFlag, kTimelineFlag},
+                        .flags = {kIdentityFlag, kTimelineFlag, kLifeFlag},
                         .run = run_archive_list,
                         .children = {},
                         .group_flags = {},

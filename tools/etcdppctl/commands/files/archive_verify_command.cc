@@ -48,7 +48,7 @@ Outcome<std::optional<LiveState>> live_state(Session& session) {
     if (state) return *state;
     why = endpoint + ": " + client::description(state.error());
   }
-  return fail(kError, "no member has told its hash (" + readable_message(why) +
+  return fail(kError, "no member returned its hash (" + readable_message(why) +
                           "). A large database needs a longer --command-timeout, and --offline needs no cluster");
 }
 
@@ -59,24 +59,24 @@ std::optional<std::string> lack_of_state(PastSources& sources, const LiveState& 
     for (archive::Catalog& catalog : sources.reader.timelines())
       if (catalog.timeline.cluster_id == cluster) sources.timeline = &catalog;
   if (sources.timeline == nullptr)
-    return fmt::format("the archive has no life of cluster {:x}; check --endpoints, and --wal-archive of the members",
-                       cluster);
+    return fmt::format(
+        "the archive has no timeline of cluster {:x}; check --endpoints, and --wal-archive of the members", cluster);
   const archive::Coverage coverage = sources.timeline->coverage();
   const wal::Moment newest = *coverage.newest();
   if (newest.index < live.index)
     return fmt::format(
         "the archive is behind: it ends with entry {} (revision {}), and the cluster had entry {} "
-        "(revision {}) before --wait began. The log of its member says why",
+        "(revision {}) before --wait began. Check the members' logs for upload errors",
         newest.index, newest.revision, live.index, live.hash.header().revision());
   if (coverage.windows().empty())
-    return "the archive has no database. The log of its member says whether one is on its way";
+    return "the archive has no base snapshot yet. Use a longer --wait, or check the members' logs for upload errors";
   return std::nullopt;
 }
 
 /// Lists the archives until they have the state of the cluster.
 Outcome<PastSources> archives_with(const Session& session, const std::optional<LiveState>& live,
                                    const base::Clock& clock, base::ProgressBar& progress) {
-  const std::string& timeline = session.flags.text("life");
+  const std::string& timeline = wanted_timeline(session.flags);
   for (const base::Instant deadline = clock.now() + session.flags.duration("wait");;) {
     auto sources = open_named_archives(session, live.has_value(), progress);
     if (!sources) return sources;
@@ -122,8 +122,8 @@ Outcome<> tell_verdict(Session& session, const PastSources& sources, const mvcc:
       sources.timeline != nullptr ? archive::id_of(sources.timeline->timeline) : kTimelineOfFormat1;
   std::vector<std::string> problems, notes;
   if (live && (live->hash.hash() != restored.hash || live->hash.compact_revision() != restored.compact_revision))
-    problems.push_back(
-        fmt::format("The cluster has the hash {} at this revision, so this is no backup of it.", live->hash.hash()));
+    problems.push_back(fmt::format("The cluster has the hash {} at this revision, so the backup does not match it.",
+                                   live->hash.hash()));
   for (const std::string& fault : sources.reader.faults()) problems.push_back(readable_message(fault));
   // An old gap cannot be mended, so it does not fail every later check.
   if (sources.timeline != nullptr)
@@ -137,7 +137,7 @@ Outcome<> tell_verdict(Session& session, const PastSources& sources, const mvcc:
                           .dump()
                    << '\n';
   } else {
-    session.io.out << fmt::format("Restored revision {} of life {} on trial. Its hash is {}.\n", restored.revision,
+    session.io.out << fmt::format("Restored revision {} of timeline {} as a test. Its hash is {}.\n", restored.revision,
                                   timeline, restored.hash);
     for (const auto* lines : {&notes, &problems})
       for (const std::string& line : *lines) session.io.out << line << '\n';
@@ -145,9 +145,8 @@ Outcome<> tell_verdict(Session& session, const PastSources& sources, const mvcc:
       session.io.out << (live ? "The running cluster has the same hash.\n" : "No cluster was compared with it.\n");
   }
   if (!problems.empty())
-    return fail(
-        kError,
-        "the archive has a fault; save a snapshot now. With a new --wal-archive, the members begin a whole one");
+    return fail(kError,
+                "the archive failed verification; save a snapshot now, then give the members a new --wal-archive");
   return {};
 }
 
@@ -181,28 +180,28 @@ Outcome<> run_archive_verify(Session& session) {
 
 Command archive_verify_command() {
   using enum FlagKind;
-  return {
-      .name = "verify",
-      .group = nullptr,
-      .summary = "Restores an archive on trial, and compares its hash with that of the running cluster",
-      .arguments = "<archive>...",
-      .details =
-          "Restores an archive on trial, and compares its hash with that of the running cluster. It takes the\n"
-          "hash first, and waits until the archive has that state. The working files need about three times\n"
-          "the size of the database in TMPDIR. With authentication on, the command needs root.\n\n"
-          "The exit code is 1 if the hashes differ, the archive stays behind, or an object cannot be used.",
-      .examples =
-          "$ etcdppctl archive verify s3://backups/etcd --identity backup.key\n"
-          "$ etcdppctl archive verify /var/backups/etcd-archive --offline --all",
-      .flags = {kIdentityFlag,
-                kTimelineFlag,
-                {"all", 0, kBool, "false", "also read the objects that this state does not need, and fail for any gap"},
-                {"offline", 0, kBool, "false", "restore the newest state, and ask no cluster"},
-                {"wait", 0, kDuration, "30s", "how long the archive may need to reach the state of the cluster"}},
-      .run = run_archive_verify,
-      .children = {},
-      .group_flags = {},
-      .only_here = true};
+  return {.name = "verify",
+          .group = nullptr,
+          .summary = "Test-restores an archive, and compares its hash with that of the running cluster",
+          .arguments = "<archive>...",
+          .details =
+              "Test-restores an archive, and compares its hash with that of the running cluster. It takes the\n"
+              "hash first, and waits until the archive has that state. The working files need about three times\n"
+              "the size of the database in TMPDIR. With authentication on, the command needs root.\n\n"
+              "The exit code is 1 if the hashes differ, the archive stays behind, or an object cannot be used.",
+          .examples =
+              "$ etcdppctl archive verify s3://backups/etcd --identity backup.key\n"
+              "$ etcdppctl archive verify /var/backups/etcd-archive --offline --all",
+          .flags = {kIdentityFlag,
+                    kTimelineFlag,
+                    kLifeFlag,
+                    {"all", 0, kBool, "false", "read every base snapshot and WAL chunk, and fail if there is a gap"},
+                    {"offline", 0, kBool, "false", "restore the newest state without contacting a cluster"},
+                    {"wait", 0, kDuration, "30s", "how long to wait for the archive to catch up with the cluster"}},
+          .run = run_archive_verify,
+          .children = {},
+          .group_flags = {},
+          .only_here = true};
 }
 
 }  // namespace etcdpp::ctl

@@ -35,7 +35,7 @@ Outcome<std::int64_t> read_time(const std::string& text, std::int64_t now) {
 Outcome<PastWish> read_past_wish(const Session& session, const base::Clock& clock) {
   const Flags& flags = session.flags;
   PastWish wish{.latest = flags.boolean("latest"), .dry_run = flags.boolean("dry-run")};
-  if (session.arguments().empty()) return fail(kBadArgs, "restore needs at least one archive, data directory, log directory or snapshot");
+  if (session.arguments().empty()) return fail(kBadArgs, "restore needs at least one archive, data directory, WAL directory or snapshot");
   if (auto known = check_report_format(session); !known) return std::unexpected(known.error());
   const bool to_revision = flags.changed("to-revision"), to_time = flags.changed("to-time"), to_index = flags.changed("to-index");
   if (to_index && to_time) return fail(kBadArgs, "--to-index and --to-time exclude each other");
@@ -99,7 +99,7 @@ base::Result<PastReport> restore_past(const Session& session, PastSources& sourc
     report.directory = restored.data_dir;
     // Entries that change no key may follow on a revision, and the archives may learn of later times.
     base::ShellCommand same_state = restore_from(session);
-    if (!report.timeline.empty() || !sources.older.empty()) same_state.flag("--life", report.timeline.empty() ? kTimelineOfFormat1 : report.timeline);
+    if (!report.timeline.empty() || !sources.older.empty()) same_state.flag("--timeline", report.timeline.empty() ? kTimelineOfFormat1 : report.timeline);
     same_state.flag("--to-revision", std::to_string(report.point->revision));
     if (report.point->index != 0) same_state.flag("--to-index", std::to_string(report.point->index));
     report.commands = commands_after_restore(options, restored, same_state);
@@ -125,7 +125,7 @@ Outcome<> run_past_restore(Session& session) {
   base::ProgressBar progress(clock, base::ProgressBar::standard_error());
   auto sources = PastSources::open(session.arguments(), session.flags.list("identity"), progress);
   if (!sources) return failed_offline(sources.error());
-  if (auto chosen = sources->choose_timeline(session.flags.text("life")); !chosen) return chosen;
+  if (auto chosen = sources->choose_timeline(wanted_timeline(session.flags)); !chosen) return chosen;
   // A dry run that only asks what is possible stays out of a directory that is in use.
   const auto scratch = ScratchDirectory::create({.result = options->data_dir + (usable ? "" : ".dry-run"), .name = kScratchName, .inputs = session.arguments(), .dry_run = wish->dry_run});
   if (!scratch) return failed_offline(scratch.error());
@@ -144,22 +144,22 @@ Command restore_command() {
   std::vector<FlagSpec> flags = restore_flags();
   flags.insert(flags.end(), {{"to-revision", 0, kInt, "0", "restore the state after the transaction that made this revision"},
                              {"to-time", 0, kText, "", "restore the state of this time (2026-03-01T12:00:00Z), or of so long ago (10m); needs an archive"},
-                             {"to-index", 0, kInt, "0", "restore the state after this entry of the log, which must have --to-revision if that is given too"},
+                             {"to-index", 0, kInt, "0", "restore the state after this WAL entry; with --to-revision, also check its revision"},
                              {"latest", 0, kBool, "false", "restore the newest state; unless --bump-revision is given, the revision rises by a billion"},
                              kIdentityFlag,
-                             kTimelineFlag,
-                             {"dry-run", 0, kBool, "false", "show what would be used and what can be reached, and leave nothing behind"}});
+                             kTimelineFlag, kLifeFlag,
+                             {"dry-run", 0, kBool, "false", "show what would be used and what can be restored, without writing anything"}});
   return {.name = "restore",
           .group = "Cluster maintenance commands",
-          .summary = "Creates the data directory of a new member with the state of any moment of the past",
+          .summary = "Creates the data directory of a new member from a backup, at any point in time",
           .arguments = "<path>...",
-          .details = "Creates the data directory of a new member with the state of any moment of the past. Nothing is overwritten.\n\n"
-                     "The paths are archives (--wal-archive of etcdppd), data directories of members of etcd or etcdpp, log directories and\n"
-                     "snapshots, in any mixture. They are only read. A member may be running: its log is then used, and its database is not.\n"
+          .details = "Creates the data directory of a new member from a backup, at any point in time. Nothing is overwritten.\n\n"
+                     "The paths are archives (--wal-archive of etcdppd), data directories of members of etcd or etcdpp, WAL directories and\n"
+                     "snapshots, in any combination. They are only read. If a member is running, its WAL is used, but not its database.\n"
                      "An archive or a snapshot may be in a bucket: s3://BUCKET/PREFIX. An archive lacks the writes of the last seconds.\n\n"
                      "The working files need about three times the size of the database on the disk of --data-dir, and disappear at the end.\n"
                      "For a cluster of several members, it prints the command for each other member, which names and checks the same state.\n"
-                     "--to-time must then be a time, because a duration would mean another moment at each run.",
+                     "--to-time must then be a timestamp, because a duration would select a different time in each run.",
           .examples = "$ etcdppctl restore s3://backups/etcd --identity backup.key --latest --data-dir /var/lib/etcd\n"
                       "$ etcdppctl restore /backup/archive /var/lib/etcd --dry-run\n"
                       "$ etcdppctl restore /backup/archive /var/lib/etcd --to-time 10m --data-dir /var/lib/etcd/restored\n"

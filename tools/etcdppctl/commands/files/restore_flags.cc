@@ -12,7 +12,7 @@ std::vector<FlagSpec> restore_flags() {
   using enum FlagKind;
   return {
       {"data-dir", 0, kText, "", "directory to create or, if it is empty, to fill (default <name>.etcd)"},
-      {"wal-dir", 0, kText, "", "directory to create for the log (default <data-dir>/member/wal)"},
+      {"wal-dir", 0, kText, "", "directory to create for the WAL (default <data-dir>/member/wal)"},
       {"name", 0, kText, "default", "name of this member"},
       {"initial-cluster", 0, kText, "default=http://localhost:2380", "names and peer URLs of all members of the new cluster"},
       {"initial-cluster-token", 0, kText, "etcd-cluster", "text that keeps the ids of this cluster apart from those of others"},

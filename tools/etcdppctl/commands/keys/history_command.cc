@@ -96,8 +96,8 @@ Command history_command() {
           .summary = "Shows all changes of a key that the cluster still has",
           .arguments = "<key>",
           .details = "Shows all changes of a key that the cluster still has: when it was created, modified and deleted, and its values.\n\n"
-                     "A compaction removes what is older, but for the last state of each key that existed then. With -w yaml, objects of\n"
-                     "Kubernetes are decoded, and each change shows the fields that differ from before. The contents of Secrets are starred,\n"
+                     "A compaction removes older changes, except for the last value of each key that existed then. With -w yaml, Kubernetes\n"
+                     "objects are decoded, and each change shows the fields that differ from before. The contents of Secrets are masked,\n"
                      "except in JSON, which has the values as they are.\n\n"
                      "The changes come from a watch that begins at the oldest revision. The server reads them once from its database.",
           .examples = "$ etcdppctl history foo\n"

@@ -103,7 +103,7 @@ Outcome<Plan> plan_from_files(const Flags& flags, PlanSearch& search, const base
                                  " (" + scratch.error().code.message() + "); name another directory in TMPDIR"));
   auto places = PastSources::open(flags.list("from"), flags.list("identity"), progress);
   if (!places) return failed_offline(places.error());
-  if (auto chosen = places->choose_timeline(flags.text("life")); !chosen) return std::unexpected(chosen.error());
+  if (auto chosen = places->choose_timeline(wanted_timeline(flags)); !chosen) return std::unexpected(chosen.error());
   const auto tried = [&]() -> base::Result<> {
     ETCDPP_TRY(places->unpack_snapshots(flags.list("identity"), (*scratch)->path(), progress));
     for (const Round& round : rounds_for(*places, search.wish)) {
@@ -168,11 +168,11 @@ Command undelete_command() {
   return {
       .name = "undelete",
       .group = "Key-value commands",
-      .summary = "Brings deleted keys back, or a deleted namespace of Kubernetes",
+      .summary = "Restores deleted keys, or a deleted Kubernetes namespace",
       .arguments = "[<key>]",
       .details =
-          "Brings deleted keys back, or a deleted namespace of Kubernetes. It does not ask, and keeps living keys.\n\n"
-          "The values are those from before the deletion began, byte for byte, so objects of Kubernetes keep their\n"
+          "Restores deleted keys, or a deleted Kubernetes namespace. It does not prompt, and keeps existing keys.\n\n"
+          "The values are those from before the deletion began, byte for byte, so Kubernetes objects keep their\n"
           "uids. With --prefix, the keys of the last deletion come back: those that were deleted one after another,\n"
           "while no key with the prefix was created. A namespace comes back with its objects, their volumes and their\n"
           "CustomResourceDefinitions.\n\n"
@@ -184,15 +184,16 @@ Command undelete_command() {
           "$ etcdppctl undelete --prefix /shop/ --dry-run\n"
           "$ etcdppctl undelete --namespace shop\n"
           "$ etcdppctl undelete --namespace shop --from /backup/archive --from /var/lib/etcd",
-      .flags = {{"prefix", 0, kBool, "false", "bring back keys that begin with the key"},
-                {"namespace", 'n', kText, "", "bring back this namespace of Kubernetes"},
-                {"storage-prefix", 0, kText, "/registry", "--etcd-prefix of the API server of Kubernetes"},
+      .flags = {{"prefix", 0, kBool, "false", "restore keys that begin with the key"},
+                {"namespace", 'n', kText, "", "restore this Kubernetes namespace"},
+                {"storage-prefix", 0, kText, "/registry", "--etcd-prefix of the Kubernetes API server"},
                 {"from", 0, kList, "", "read these snapshots, archives, data directories or databases"},
                 kIdentityFlag,
                 kTimelineFlag,
-                {"rev", 0, kInt, "0", "bring back the keys that existed at this revision, as they were then"},
-                {"all", 0, kBool, "false", "bring back the keys of earlier deletions too"},
-                {"overwrite", 0, kBool, "false", "also replace living keys, and objects that are being deleted"},
+                kLifeFlag,
+                {"rev", 0, kInt, "0", "restore the keys that existed at this revision, as they were then"},
+                {"all", 0, kBool, "false", "restore the keys of earlier deletions too"},
+                {"overwrite", 0, kBool, "false", "also replace existing keys, and objects that are being deleted"},
                 {"skip-lost-leases", 0, kBool, "false",
                  "leave out keys whose lease is gone, instead of making them permanent"},
                 {"dry-run", 0, kBool, "false", "show what would come back, and write nothing"}},

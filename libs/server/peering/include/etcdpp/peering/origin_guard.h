@@ -25,18 +25,18 @@ using AskPeer = std::function<void(net::OutgoingRequest, Done<PeerAnswer>)>;
 /// Asks with requests that etcd answers too, also while it has no leader.
 void ask_about_store(const AskPeer& ask, std::uint64_t cluster_id, std::function<void(PeerStore)> done);
 
-/// Keeps a member that started empty from silently joining members that were restored from a snapshot.
+/// Prevents divergence when some members were restored from a snapshot, and this one bootstrapped with no data.
 ///
-/// With the same flags, both kinds have the same IDs and the same bootstrap entries. Raft therefore considers them
-/// equal, although only the restored ones have data. While a member has only its bootstrap entries, the guard filters
-/// its Raft messages:
+/// The same flags give both kinds of member the same IDs and the same bootstrap entries. Raft therefore considers them
+/// up to date with each other, although their databases differ. Until this member has applied more than the bootstrap
+/// entries, the guard filters its Raft messages:
 ///
-/// - The member tells the leader that its Raft log is empty. A leader that started empty resends the bootstrap entries.
-///   A restored leader does not have them, and sends its database.
-/// - The member requests votes only from empty members, and stops campaigning once it has seen one with data. This is
-///   harmless in a cluster that started empty, where a quorum then has a longer Raft log anyway.
+/// - The member tells a leader that its WAL is empty. A leader that also started empty then sends the bootstrap
+///   entries. A restored leader cannot, and sends a snapshot.
+/// - The member requests votes only from empty peers, and stops campaigning once it has seen a peer with data. That
+///   blocks no normal election, because every quorum then includes a member with a longer WAL.
 ///
-/// The guard has no persistent state. Threads: any.
+/// The guard stores nothing: after a restart, the WAL shows whether it is still needed. Threads: any.
 class OriginGuard {
  public:
   struct Ports {

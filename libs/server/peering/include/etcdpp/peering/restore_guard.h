@@ -20,18 +20,19 @@ namespace etcdpp::server {
 class Member;
 class Questions;
 
-/// Lets a member that was restored in place exchange raft messages only with members of the same restore.
+/// Keeps a member from voting with the old cluster after a snapshot was restored into its old data directory.
 ///
-/// With the old cluster token, the member has its old id, but not the entries that it acknowledged under that id. A
-/// peer is of the same restore if it has the same keys at the restored revision, and has never seen this member serve.
+/// `snapshot restore` with the old token keeps the member and cluster IDs, although the member has lost entries that it
+/// acknowledged. (`restore` changes the cluster ID instead.) The guard drops Raft messages, except those of peers from
+/// the same restore: they have the same keys at the restored revision, and have never seen this member serve clients.
 ///
-/// - If a quorum is of the same restore, or the leader is, the old cluster is gone. The guard removes the fence.
-/// - If another leader appears first, the old cluster lives. The member restarts, and is refilled under a floor.
+/// - If a quorum or the leader is from the same restore, the old cluster is gone, and the guard clears the KnownLoss.
+/// - If any other leader appears first, the old cluster is still running. The member restarts, and is refilled from it.
 ///
-/// Every message passes once the member has applied an entry of a leader. That entry has a later term than the old
-/// promises, so raft keeps them from then on.
+/// The guard ends when the member applies an entry from a leader. That entry has a higher term than all that the member
+/// had before the restore, so Raft's own rules are safe again.
 ///
-/// Threads: admits() in any; the rest in that of the owner. A thread of its own asks the peers.
+/// Threads: admits() is thread-safe; only the owner calls the other functions. A background thread polls the peers.
 class RestoreGuard {
  public:
   struct Ports {
@@ -48,7 +49,7 @@ class RestoreGuard {
   ~RestoreGuard() { stop(); }
 
   base::Result<> start();
-  /// Waits for the question that is being asked. It can be called again.
+  /// Waits for any request in flight. It is idempotent.
   void stop();
 
   /// Whether a message may pass, in either direction. Raft repeats those that are dropped.

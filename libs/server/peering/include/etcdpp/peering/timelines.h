@@ -14,29 +14,29 @@
 
 namespace etcdpp::server {
 
-/// Lets the members of a cluster agree on its archive::Timeline. That cannot go through raft, because members of etcd
-/// and their snapshots would not carry it.
+/// Makes all members of a cluster archive to the same timeline. They agree over the peer port instead of through Raft,
+/// because etcd members would not store the timeline or include it in their snapshots.
 ///
-/// A member takes the latest timeline that it or any other knows. If there is none, it asks the leader to begin one,
-/// or, under a leader of etcd, the lowest member that answers. Should two timelines begin at once, each is a whole
-/// backup, and the members meet in the later one at their next start.
+/// A member adopts the newest timeline that it or any peer has. If there is none, it asks the leader to start one. If
+/// the leader runs etcd, it asks the responding member with the lowest ID. If two timelines start at the same time,
+/// each is a complete backup, and all members switch to the newer one when they restart.
 ///
 /// Threads: any. agree() waits for the other members.
 class Timelines {
  public:
   Timelines(const Basics& basics, const Cluster& cluster, base::Env& env, std::shared_ptr<net::Tls> tls);
 
-  /// Members without an archive answer too. `readers` writes the file.
+  /// Serves /etcdpp/life, also on members that do not archive. A thread of `readers` saves the timeline to disk.
   void add_endpoint(net::HttpServer& peer_port, ReaderPool& readers);
 
-  /// The timeline that this member knows.
+  /// Returns this member's current timeline, without contacting the peers.
   std::optional<archive::Timeline> known() const;
-  /// The timeline of the cluster, which is a later one than `ended`.
+  /// Asks the peers for the cluster's timeline. Starts a new one unless some member has one that is newer than `ended`.
   archive::Timeline agree(const std::optional<archive::Timeline>& ended);
 
  private:
   std::optional<archive::Timeline> of_this_cluster(const std::optional<archive::Timeline>& timeline) const;
-  /// Takes this timeline, unless the known one is later than `unless_after`. Returns the one that is known then.
+  /// Switches to `timeline`, unless the current one is newer than `unless_after`. Returns the timeline now in use.
   archive::Timeline adopt(const archive::Timeline& timeline, const std::optional<archive::Timeline>& unless_after);
   archive::Timeline begin_after(const std::optional<archive::Timeline>& ended);
 
