@@ -10,7 +10,7 @@ Decision refuse(Reason reason) {
   return {.action = Action::kRefuse, .reason = reason};
 }
 
-/// A repair that needs no other member. One that has just failed to last is not tried again.
+/// Chooses a repair from the member's own files. If damage has returned soon after one, that one is not repeated.
 std::optional<Action> local_repair(const Facts& facts) {
   if (facts.requested || facts.diverged || facts.floor || !facts.highest_term) return std::nullopt;
   if (!facts.log_damaged && facts.log_has_history && !facts.replayed_recently) return Action::kReplay;

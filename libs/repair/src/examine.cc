@@ -18,7 +18,7 @@ namespace {
 
 using Kind = Finding::Kind;
 
-/// Programs that open an older database do not know the promises, and leave them stale.
+/// Releases that write an older database format do not update the promises file.
 constexpr std::uint64_t kFirstFormatWithPromises = 3;
 
 /// What the pages of the database tell without being verified.
@@ -71,11 +71,9 @@ class Examiner {
                 .requested = finding_ == Kind::kRequested,
                 .diverged = env_.exists(base::DataPaths(setting_.data_dir).diverged()),
                 .restored = was_restored(env_, setting_.data_dir)};
-    judge_log(facts);
-    if (facts.obstacle == Reason::kNone && is_old_copy_of_log(facts)) facts.obstacle = Reason::kLogDirectoryAbsent;
-    facts.database_damaged = finding_ == Kind::kDatabase || database_.unreadable ||
-                             (!database_.exists && facts.log_damaged) ||
-                             (finding_ == Kind::kUnclear && !facts.log_damaged && lacks_entries_after(database_.index));
+    examine_wal(facts);
+    if (facts.obstacle == Reason::kNone && is_old_copy_of_log(facts)) facts.obstacle = Reason::kFilesMayBeElsewhere;
+    facts.database_damaged = database_is_damaged(facts.log_damaged);
     Promises promises = stored_.value_or(Promises{.wal_dir = setting_.wal_dir});
     if (!stored_) {
       promises.member_id = log_ && log_->owner ? log_->owner->node_id : database_.identity.member_id.value_or(0);
@@ -92,7 +90,7 @@ class Examiner {
     facts.refilled_recently = is_recent(promises.tally(Method::kRefill));
     facts.replayed_recently = is_recent(promises.tally(Method::kReplay));
     facts.rewrote_recently = is_recent(promises.tally(Method::kRewriteLog));
-    measure_room(facts);
+    measure_disk_space(facts);
     return Examination{facts, std::move(promises)};
   }
 
@@ -113,7 +111,7 @@ class Examiner {
   }
 
   Reason obstacle() const {
-    if (log_ ? data_may_be_elsewhere() : log_may_be_elsewhere()) return Reason::kLogDirectoryAbsent;
+    if (log_ ? data_may_be_elsewhere() : log_may_be_elsewhere()) return Reason::kFilesMayBeElsewhere;
     std::vector<wal::Metadata> owners;
     if (stored_) owners.push_back({stored_->member_id, stored_->cluster_id});
     if (log_ && log_->owner) owners.push_back(*log_->owner);
@@ -125,7 +123,7 @@ class Examiner {
     return setting_.forced ? Reason::kForced : Reason::kNone;
   }
 
-  /// A disk that is not mounted, and a flag that was forgotten, look like a lost log.
+  /// A disk that is not mounted, and a flag that was forgotten, look like a lost WAL.
   bool log_may_be_elsewhere() const {
     if (stored_ && stored_->wal_dir != setting_.wal_dir) return true;
     const std::vector<std::string> none;
@@ -134,36 +132,48 @@ class Examiner {
     return std::ranges::find(names, "wal") != names.end() && !env_.list(wal_dir_);  // a link that leads nowhere
   }
 
-  /// If only the log's own disk is mounted, the promises are missing together with the database.
-  bool data_may_be_elsewhere() const {
-    return !setting_.wal_dir.empty() && !stored_ && !database_.unreadable && database_.index == 0;
-  }
+  /// If only the WAL's disk is mounted, the promises are missing together with the database.
+  bool data_may_be_elsewhere() const { return !setting_.wal_dir.empty() && !stored_ && database_is_empty(); }
 
-  /// After a log was copied to another directory, a wrong --wal-dir finds one that is whole, but ends early.
+  /// After a WAL was copied to another directory, a wrong --wal-dir finds one that is whole, but ends early.
   bool is_old_copy_of_log(const Facts& facts) const {
     return stored_ && stored_->wal_dir != setting_.wal_dir && log_ && log_->damage.empty() && !facts.end_of_log;
   }
 
-  void judge_log(Facts& facts) const {
+  void examine_wal(Facts& facts) const {
     const bool trusts_promises = stored_ && !stale_ && finding_ != Kind::kRolledBack;
     if (trusts_promises) facts.highest_term = std::max({stored_->term, database_.term, log_ ? log_->highest_term : 0});
-    if (!log_) {
-      facts.log_damaged = stored_ || database_.unreadable || database_.index != 0 || known_loss_;
+    if (!log_ || wal_has_lost_its_end()) {
+      facts.log_damaged = log_.has_value() || member_has_run();
       return;
     }
-    const raft::HardState& state = log_->hard_state;
-    const bool knows_state = log_->damage.empty() || !state.empty();
-    // A repair that was interrupted may have moved any of the segments.
-    const bool behind_promises = stored_ && (stored_->underway || log_->newest_segment < stored_->segment ||
-                                             (knows_state && stored_->exceed(state)));
-    const bool ends_early = log_->end && log_->end->second < std::max(database_.index, state.commit);
-    const bool lost_end = behind_promises || ends_early || known_loss_;
-    facts.log_damaged = lost_end || !log_->damage.empty() || finding_ == Kind::kLogRefused;
-    if (lost_end) return;
+    facts.log_damaged = !log_->damage.empty() || finding_ == Kind::kLogRefused;
     facts.end_of_log = log_->end;
     facts.rest_is_intact = log_->rest.has_value();
-    // Without promises, a log whose end is intact is believed, as at any start.
-    if (!trusts_promises && log_->end && knows_state) facts.highest_term = std::max(log_->highest_term, database_.term);
+    // Without a promises file, a WAL whose end is intact is trusted, as at any start.
+    if (!trusts_promises && log_->end && hard_state_is_known())
+      facts.highest_term = std::max(log_->highest_term, database_.term);
+  }
+
+  bool member_has_run() const { return stored_ || known_loss_ || !database_is_empty(); }
+  bool database_is_empty() const { return !database_.unreadable && database_.index == 0; }
+  bool hard_state_is_known() const { return log_->damage.empty() || !log_->hard_state.empty(); }
+
+  /// Whether any file proves that the WAL once went further than it does now.
+  bool wal_has_lost_its_end() const {
+    if (known_loss_) return true;
+    if (log_->end && log_->end->second < std::max(database_.index, log_->hard_state.commit)) return true;
+    if (!stored_) return false;
+    if (stored_->underway) return true;  // an interrupted repair may have moved any of the segments
+    if (log_->newest_segment < stored_->segment) return true;
+    return hard_state_is_known() && stored_->exceed(log_->hard_state);
+  }
+
+  bool database_is_damaged(bool wal_is_damaged) const {
+    if (finding_ == Kind::kDatabase || database_.unreadable) return true;
+    // A missing or outdated database is damage only if the WAL cannot bring it up to date.
+    if (wal_is_damaged) return !database_.exists;
+    return finding_ == Kind::kUnclear && lacks_entries_after(database_.index);
   }
 
   bool lacks_entries_after(raft::Index index) const {
@@ -176,7 +186,10 @@ class Examiner {
     facts.has_other_voters = promises.members.empty() && setting_.names_others;
     for (const wal::MemberRecord& member : promises.members) {
       if (!member.is_learner && member.id != promises.member_id) facts.has_other_voters = true;
-      if (member.is_learner && member.id == promises.member_id) return void(facts.has_other_voters = true);
+      if (member.is_learner && member.id == promises.member_id) {
+        facts.has_other_voters = true;
+        return;  // no quorum depends on a learner, so the number of voters does not matter
+      }
     }
     facts.voters =
         static_cast<std::size_t>(std::ranges::count(promises.members, false, &wal::MemberRecord::is_learner));
@@ -187,14 +200,14 @@ class Examiner {
            std::chrono::milliseconds(setting_.now_milliseconds - tally.last_milliseconds) < setting_.interval;
   }
 
-  void measure_room(Facts& facts) const {
-    const auto room_in = [&](const std::string& path) {
+  void measure_disk_space(Facts& facts) const {
+    const auto free_in = [&](const std::string& path) {
       return env_.free_space(env_.exists(path) ? path : setting_.data_dir).value_or(0);
     };
     const std::uint64_t for_log = setting_.segment_size_bytes;
-    facts.room_for_log = room_in(wal_dir_) >= for_log;
+    facts.room_for_log = free_in(wal_dir_) >= for_log;
     facts.room_for_database =
-        room_in(wal::own_directory(setting_.data_dir)) >= database_.bytes + (setting_.wal_dir.empty() ? for_log : 0);
+        free_in(wal::own_directory(setting_.data_dir)) >= database_.bytes + (setting_.wal_dir.empty() ? for_log : 0);
   }
 
   base::Env& env_;

@@ -156,24 +156,24 @@ TEST_CASE("examine: what is no damage leads to no repair") {
   SUBCASE("a --wal-dir that is new, absent or empty") {
     const Setting setting{.data_dir = "/data", .wal_dir = "/log"};
     written.env.plant("/log/other", "");
-    CHECK(written.decision(setting).reason == Reason::kLogDirectoryAbsent);
+    CHECK(written.decision(setting).reason == Reason::kFilesMayBeElsewhere);
     written.promises.wal_dir = "/log";
     REQUIRE(PromiseFile::open(written.env, "/data").value()->write(written.promises));
     CHECK(written.decision(setting).action == Action::kRefill);
     REQUIRE(written.env.remove("/log/other"));
-    CHECK(written.decision(setting).reason == Reason::kLogDirectoryAbsent);
+    CHECK(written.decision(setting).reason == Reason::kFilesMayBeElsewhere);
     REQUIRE(written.env.remove_tree("/log"));
-    CHECK(written.decision(setting).reason == Reason::kLogDirectoryAbsent);
+    CHECK(written.decision(setting).reason == Reason::kFilesMayBeElsewhere);
   }
   SUBCASE("an old copy of the log, without the --wal-dir of the last start") {
     written.promises.wal_dir = "/log";
     ++written.promises.term;
     REQUIRE(PromiseFile::open(written.env, "/data").value()->write(written.promises));
-    CHECK(written.decision().reason == Reason::kLogDirectoryAbsent);
+    CHECK(written.decision().reason == Reason::kFilesMayBeElsewhere);
   }
   SUBCASE("an absent data directory beside a --wal-dir") {
     const Setting setting{.data_dir = "/unmounted", .wal_dir = kLog, .names_others = true};
-    CHECK(written.decision(setting, Finding::Kind::kDatabase).reason == Reason::kLogDirectoryAbsent);
+    CHECK(written.decision(setting, Finding::Kind::kDatabase).reason == Reason::kFilesMayBeElsewhere);
   }
   SUBCASE("a permission") {
     written.env.on_call = [&](test::FaultEnv::Call, const std::string& path) {

@@ -17,7 +17,7 @@ constexpr std::size_t kCopies = 2;
 
 struct Newest {
   std::optional<Copy> copy;
-  /// Its place in its file.
+  /// Which of the two copies in its file it is.
   std::size_t place = 0;
 };
 
@@ -103,7 +103,7 @@ base::Result<std::unique_ptr<PromiseFile>> PromiseFile::open(base::Env& env, con
 }
 
 base::Result<> PromiseFile::write(Promises promises) {
-  // The fence goes first, because a fence without a floor causes another refill.
+  // The fence is removed first, because a fence without a floor causes another refill.
   if (promises_ && promises_->floor && !promises.floor)
     ETCDPP_TRY(KnownLoss(env_, data_dir_, promises.wal_dir).remove_fence());
   promises_ = std::move(promises);
@@ -115,7 +115,7 @@ base::Result<> PromiseFile::write(Promises promises) {
   return env_.sync_directory(wal::own_directory(data_dir_));
 }
 
-// The mark exists only while the file has a floor too. So a mark without a floor means that the floor is lost.
+// REFILLING is created after the floor is stored, and removed before it. If it exists alone, the floor was lost.
 base::Result<> PromiseFile::write_files() {
   const std::string member = wal::member_directory(data_dir_), own = wal::own_directory(data_dir_);
   if (!promises_->floor && expects_floor(env_, data_dir_)) {

@@ -71,9 +71,9 @@ class FieldReader {
     const base::BytesView bytes = take(kNumberBytes);
     return whole ? base::get_le64(bytes.data()) : 0;
   }
-  std::uint64_t at_most(std::uint64_t most) {
+  std::uint64_t at_most(std::uint64_t max) {
     const std::uint64_t value = next();
-    whole = whole && value <= most;
+    whole = whole && value <= max;
     return whole ? value : 0;
   }
 

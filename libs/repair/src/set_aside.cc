@@ -20,7 +20,7 @@ using Json = nlohmann::ordered_json;
 
 constexpr std::string_view kDamagedPrefix = "damaged-";
 constexpr const char* kReportFile = "/report.json";
-constexpr std::size_t kLongestReport = std::size_t{1} << 16;
+constexpr std::size_t kMaxReportBytes = std::size_t{1} << 16;
 
 std::string report_text(const Report& report) {
   Json floor;
@@ -31,7 +31,7 @@ std::string report_text(const Report& report) {
                          {"time", report.time},
                          {"member_id", base::hex(report.member_id)},
                          {"cluster_id", base::hex(report.cluster_id)},
-                         {"finding", report.finding.substr(0, kLongestReport / 8)},
+                         {"finding", report.finding.substr(0, kMaxReportBytes / 8)},
                          {"term", report.term},
                          {"floor", floor}};
   return document.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
@@ -84,7 +84,7 @@ base::Result<std::string> begin_report(base::Env& env, const std::string& data_d
 
 base::Result<Report> read_report(base::Env& env, const std::string& directory) {
   ETCDPP_ASSIGN(const auto file, env.open(directory + kReportFile, base::OpenMode::kReadOnly));
-  std::string text(kLongestReport, '\0');
+  std::string text(kMaxReportBytes, '\0');
   ETCDPP_ASSIGN(const std::size_t size, file->read_at(0, text.data(), text.size()));
   text.resize(size);
   const Json document = Json::parse(text, [](int depth, auto, auto&) { return depth < 4; }, false);
@@ -132,7 +132,7 @@ base::Result<> SetAside::database() const {
               [](const std::string& name) { return name == base::DataPaths::kDiverged; });
 }
 
-// After a crash in between, what is left must not pass for a member that knows its promises.
+// The outdated promises file is moved first, so that no start after a crash computes a floor from it.
 base::Result<> SetAside::everything() const {
   ETCDPP_TRY(move(wal::own_directory(data_dir_), wal::own_directory(path_),
                   [](const std::string& name) { return name == base::DataPaths::kPromises; }));

@@ -153,7 +153,7 @@ def check_refill():
         wait_until("the member runs", lambda: "now serving peer" in refilling.log(), detail=refilling.log)
         members.all["m3"].end(kill=True)
         refilling.end()
-        all_say("a refill", directory, ["under a floor"])
+        all_say("a refill", directory, ["is being refilled"])
         check_equal("its keys are not the whole", run("mvccdump", "ls", directory).returncode, 1)
         check_report("a refill", directory)
 

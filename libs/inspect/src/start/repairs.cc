@@ -25,8 +25,8 @@ std::string floor_text(const std::optional<raft::Floor>& floor) {
 
 std::string_view why_no_repair(repair::Reason reason) {
   switch (reason) {
-    case repair::Reason::kLogDirectoryAbsent:
-      return "its log may only be elsewhere";
+    case repair::Reason::kFilesMayBeElsewhere:
+      return "a disk may not be mounted, or --wal-dir may be wrong";
     case repair::Reason::kForeignFiles:
       return "there are files of etcd or of another member";
     case repair::Reason::kOnlyVoter:

@@ -72,7 +72,9 @@ class StartJudge {
       remark("the member has found that its data differ from those of a majority, so it serves no clients");
     verdict_.refilling = repair::is_refilling(env_, files_.data_dir) && !known_loss().promises_are_outdated();
     if (verdict_.refilling)
-      remark("the member is under a floor: until the leader has refilled it, these files have only a part of its data");
+      remark(
+          "the member is being refilled: until the leader has sent everything, these files have only a part of its "
+          "data");
     for (StartVerdict::Remark& each : past_repairs(env_, files_.data_dir)) verdict_.remarks.push_back(std::move(each));
   }
 

@@ -10,23 +10,23 @@
 
 namespace etcdpp::server {
 
-/// How a start compares the log with the promises, and writes them anew.
+/// How a start compares the WAL with the promises file (repair/promises.h), and updates that file.
 
 /// Refuses the files of a member that is known to have lost entries, unless a floor covers the loss or the operator
 /// has accepted it.
 base::Result<> check_known_loss(const BootstrapOptions& options, const std::optional<repair::Promises>& stored);
 
-/// The stored promises if they belong to the owner of the log, and otherwise new ones.
+/// The stored promises if they belong to the owner of the WAL, and otherwise new ones.
 base::Result<repair::Promises> promises_of(const BootstrapOptions& options, const wal::Metadata& owner);
 
-/// Refuses a log that has lost its newest segment. Call it before the log is opened, which may begin a segment.
+/// Refuses a WAL that has lost its newest segment. Call it before the WAL is opened, which may begin a segment.
 base::Result<> check_segment(const BootstrapOptions& options, const repair::Promises& promises);
-/// Refuses a log that has lost a term or a vote. If the operator has accepted losses or has `restored` the files,
-/// the log gets both again.
+/// Refuses a WAL that has lost a term or a vote. If the operator has accepted losses or has `restored` the files,
+/// the WAL gets both again.
 base::Result<> check_hard_state(const BootstrapOptions& options, const repair::Promises& promises, bool restored,
                                 wal::Wal& log, raft::HardState& state);
 
-/// Brings the promises up to the log of `boot`, and writes them to Bootstrapped::promises.
+/// Stores the current term, vote, segment and members of `boot`, and leaves the file open in Bootstrapped::promises.
 base::Result<> record_promises(const BootstrapOptions& options, repair::Promises promises, Bootstrapped& boot);
 
 }  // namespace etcdpp::server

@@ -16,23 +16,25 @@ std::string command_to_recover(const config::Config& config) {
   return base::ShellCommand("etcdppctl").word("recover").word("--dry-run").path(config.effective_data_dir()).text();
 }
 
-/// The way that needs no repair.
-std::string way_by_hand(const config::Config& config, const repair::Examination& found) {
+/// What the operator can do instead of an automatic repair.
+std::string manual_steps(const config::Config& config, const repair::Examination& found) {
   if (!found.facts.has_other_voters)
     return fmt::format("`{}` shows what a new data directory would get from these files, and how to make it",
                        command_to_recover(config));
   const std::uint64_t id = found.promises.member_id;
   base::ShellCommand replace("etcdppctl");
   replace.word("member").word("replace").word(id != 0 ? base::hex(id) : config.name);
-  return fmt::format("while a majority of the others serves, run `{}` against them, and start as it shows",
-                     replace.text());
+  return fmt::format(
+      "while the other members have a quorum, run `{}` against them, and start this member with the command that it "
+      "prints",
+      replace.text());
 }
 
 }  // namespace
 
 std::string repair_advice(const config::Config& config, base::Env& env, repair::Reason reason,
                           const repair::Examination& found) {
-  std::string by_hand = way_by_hand(config, found);
+  std::string by_hand = manual_steps(config, found);
   const repair::KnownLoss loss(env, config.effective_data_dir(), config.wal_dir);
   if (loss.any() && found.facts.has_other_voters)
     by_hand += fmt::format(". If the others cannot regain a quorum, stop them, and add their data directories to `{}`",
@@ -42,16 +44,15 @@ std::string repair_advice(const config::Config& config, base::Env& env, repair::
   switch (reason) {
     case repair::Reason::kNone:
       return "Next step: " + by_hand;
-    case repair::Reason::kLogDirectoryAbsent:
+    case repair::Reason::kFilesMayBeElsewhere:
       if (found.promises.wal_dir != config.wal_dir)
         return found.promises.wal_dir.empty()
                    ? "The last start had no --wal-dir, so leave that flag out"
                    : "The last start had --wal-dir " + base::shell_word(found.promises.wal_dir) + ", so give that flag";
-      return fmt::format(
-          "Nothing is repaired, because the disk of {} may only not be mounted: mount it. If it is lost: {}",
-          loss.is_fenced() || wal::exists(env, config.effective_wal_dir()) ? config.effective_data_dir()
-                                                                           : config.effective_wal_dir(),
-          by_hand);
+      return fmt::format("Nothing is repaired, because the disk of {} may not be mounted: mount it. If it is lost: {}",
+                         loss.is_fenced() || wal::exists(env, config.effective_wal_dir()) ? config.effective_data_dir()
+                                                                                          : config.effective_wal_dir(),
+                         by_hand);
     case repair::Reason::kForeignFiles:
       return "Nothing is repaired, because the directory has files of etcd or of another member. If the right files "
              "are lost: " +
@@ -75,7 +76,8 @@ std::string repair_advice(const config::Config& config, base::Env& env, repair::
           command_to_recover(config));
     case repair::Reason::kNoRoom:
       return fmt::format(
-          "A repair keeps the old files, and the disk of {} has no room for new ones beside them: make room, and start "
+          "A repair keeps the old files, and the disk of {} has no space for new ones beside them: free disk space, "
+          "and start "
           "again. Otherwise: {}",
           found.facts.room_for_log ? config.effective_data_dir() : config.effective_wal_dir(), by_hand);
   }

@@ -19,9 +19,9 @@ namespace {
 
 using repair::Method;
 
-/// Fills a new log with the marker of the database, and with what the old log has after that.
-base::Result<> continue_old_log(const BootstrapOptions& o, const repair::Promises& promises, const std::string& old_log,
-                                backend::Backend& database, wal::Wal& log) {
+/// Writes a snapshot marker at the database's index to the new WAL, and then the old WAL's later entries.
+base::Result<> copy_wal_tail(const BootstrapOptions& o, const repair::Promises& promises, const std::string& old_log,
+                             backend::Backend& database, wal::Wal& log) {
   const raft::Index applied = database.opened().consistent_index;
   ETCDPP_ASSIGN(const wal::Remains old, wal::read_remains(o.env, old_log, applied));
   if (!old.rest)
@@ -41,10 +41,10 @@ base::Result<> continue_old_log(const BootstrapOptions& o, const repair::Promise
   return log.append({promises.term, promises.vote, std::max(applied, old.hard_state.commit)}, *old.rest);
 }
 
-/// The log gets its name when it is complete. The database is opened first, because its format keeps older releases
-/// from starting on that log.
-base::Result<> begin_log(const BootstrapOptions& o, const backend::Options& database, const repair::Promises& promises,
-                         const repair::SetAside& aside) {
+/// The WAL is renamed into place when complete. The database is opened first, because its format keeps older releases
+/// from starting on that WAL.
+base::Result<> create_new_wal(const BootstrapOptions& o, const backend::Options& database,
+                              const repair::Promises& promises, const repair::SetAside& aside) {
   ETCDPP_ASSIGN(const auto opened, backend::Backend::open(database));
   const std::string directory = o.config.effective_wal_dir(), unfinished = directory + "/repair.tmp";
   ETCDPP_TRY(o.env.remove_tree(unfinished));
@@ -53,7 +53,7 @@ base::Result<> begin_log(const BootstrapOptions& o, const backend::Options& data
     ETCDPP_ASSIGN(const auto log,
                   wal::Wal::create(o.env, unfinished, {promises.member_id, promises.cluster_id}, options));
     if (promises.underway->method == Method::kRewriteLog)
-      ETCDPP_TRY(continue_old_log(o, promises, aside.log_directory(), *opened, *log));
+      ETCDPP_TRY(copy_wal_tail(o, promises, aside.log_directory(), *opened, *log));
     ETCDPP_TRY(log->close());
     const std::string name = "/" + wal::segment_name({0, 0});
     ETCDPP_TRY(o.env.rename(unfinished + name, directory + name));
@@ -74,7 +74,7 @@ base::Result<> finish_repair(const BootstrapOptions& options, const backend::Opt
       (!promises.wal_dir.empty() && !options.env.exists(promises.wal_dir)))
     return base::Error(Errc::kBadDataDirectory,
                        "a repair has begun with --wal-dir=" + base::shell_word(promises.wal_dir) +
-                           "; start with that flag, and with the disk of the log mounted");
+                           "; start with that flag, and with the disk of the WAL mounted");
   const repair::SetAside aside(options.env, data_dir, options.config.wal_dir, promises.underway->directory);
   {
     ETCDPP_ASSIGN(const auto lock, lock_directory(options.env, data_dir));
@@ -90,12 +90,12 @@ base::Result<> finish_repair(const BootstrapOptions& options, const backend::Opt
   }
   ETCDPP_FAILPOINT("repairAfterSetAside");
   if (method != Method::kReplay) {
-    ETCDPP_TRY(begin_log(options, database, promises, aside));
+    ETCDPP_TRY(create_new_wal(options, database, promises, aside));
     promises.segment = 0;
     promises.log_has_history = method == Method::kRefill;
   }
   if (method == Method::kRefill) {
-    // The floor keeps them from now on.
+    // From now on, the floor prevents a second vote in the old terms.
     promises.term = 0;
     promises.vote = raft::kNone;
   }

@@ -7,9 +7,8 @@
 
 namespace etcdpp::server {
 
-/// Does the work on the files of the repair that the promises name as under way: it sets the old files aside, and
-/// begins a new log. An ordinary start follows. The process can be killed at any time, even by a power loss; the next
-/// call goes on.
+/// Completes the repair that Promises::underway records: it moves the damaged files away, and creates a new WAL if
+/// needed. An ordinary start follows. After a crash or a power loss at any point, the next call continues the work.
 base::Result<> finish_repair(const BootstrapOptions& options, const backend::Options& database,
                              repair::PromiseFile& file);
 

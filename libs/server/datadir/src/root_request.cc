@@ -20,7 +20,7 @@ constexpr const char* kRequestName = base::DataPaths::kResetRoot;
 constexpr std::string_view kRequestBegins = "etcdpp reset-root 1 ";
 constexpr std::string_view kRequestTaken = "taken\n";
 constexpr std::size_t kLongestRequestFile = 4096;
-/// The member removes a file that it finds before its lock. That does not happen again and again.
+/// The member removes a request that the sender has not locked yet. The sender then tries again.
 constexpr int kMaxSendings = 3;
 constexpr int kRequestFlags = O_RDWR | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
 
@@ -40,7 +40,7 @@ bool append_text(const Descriptor& file, std::string_view text) {
   return ::write(file.number(), text.data(), text.size()) == std::ssize(text);
 }
 
-/// Only who has opened the file for writing can have this kind of lock.
+/// Only a process that has opened the file for writing can have this kind of lock.
 bool is_locked_for_writing(const Descriptor& file) {
   struct flock whole{};
   whole.l_type = F_RDLCK;
@@ -106,7 +106,7 @@ base::Result<RootAnswer> send_root_request(const std::string& data_dir, std::str
   if (!directory) return base::errno_error(errno, path);
   for (int sendings = 0; sendings < kMaxSendings; ++sendings) {
     ETCDPP_ASSIGN(const Descriptor file, create_request(directory, path, line));
-    // Whoever removes the name decides whether the request counts.
+    // If the sender unlinks the file first, the request is cancelled. If the member does, it is executed.
     while (has_request_name(directory, file))
       if (!wait() && has_request_name(directory, file) && remove_request(directory))
         return base::errno_error(ETIMEDOUT, path);

@@ -10,9 +10,9 @@
 
 namespace etcdpp::server {
 
-/// etcd 3.5 keeps a second store beside its database, in the .snap files and the log. It has the keys of the v2 API,
+/// etcd 3.5 keeps a second store beside its database, in the .snap files and the WAL. It has the keys of the v2 API,
 /// and the list of members on which that version relies. A takeover copies only the database, so it first asks these
-/// functions whether something would be lost. They only read. `entries` are those after the marker of the log.
+/// functions whether something would be lost. They only read. `entries` are those after the WAL's snapshot marker.
 
 /// Whether the newest readable .snap file has a key of the v2 API, or one of the entries writes one.
 bool has_v2_keys(base::Env& env, const std::string& snap_directory, const std::vector<raft::Entry>& entries);

@@ -12,55 +12,60 @@ namespace etcdpp::repair {
 /// The values of --self-repair.
 enum class Mode { kOff, kRefill, kReplace };
 
+/// What a member does about its files. Every repair keeps the old files (set_aside.h).
 enum class Action {
   kNone,        ///< Nothing is damaged.
-  kRefuse,      ///< The operator must act.
-  kReplay,      ///< The database is made again from the member's own log.
-  kRewriteLog,  ///< The log is made again from the database and the intact end of the log.
-  kRefill,      ///< Both are set aside, and the leader fills the member again, under a floor.
-  kNewId,       ///< The member does not know its promises, so it must not return under its id.
+  kRefuse,      ///< No safe repair is possible or allowed, so the operator must act.
+  kReplay,      ///< Rebuild the database from the member's own WAL.
+  kRewriteLog,  ///< Write a new WAL from the database and the intact end of the old WAL.
+  kRefill,      ///< Start empty with the same id, and get all data from the leader.
+  kNewId,       ///< Rejoin with a new id, because no file tells in which terms the member has voted.
 };
 
 /// Why a repair is refused.
 enum class Reason {
   kNone,
-  kLogDirectoryAbsent,  ///< The directory of the log is not there, is empty, or is not that of the last start.
-  kForeignFiles,        ///< The files belong to different members, or etcd's database is among them.
-  kForced,              ///< The operator has chosen a way with a flag --force-….
-  kOff,
-  kOnlyVoter,
-  kPromisesUnknown,  ///< It needs a new id, and may not ask for one.
-  kTooOften,
-  kNoMajority,  ///< The other voter could never be elected without the vote that the floor forbids.
-  kNoRoom,
+  kFilesMayBeElsewhere,  ///< A disk may be unmounted, or --wal-dir differs from that of the last start.
+  kForeignFiles,         ///< The files belong to different members, or etcd's database is among them.
+  kForced,               ///< The operator has given --force-new-cluster or --force-truncate-wal.
+  kOff,                  ///< --self-repair is off.
+  kOnlyVoter,            ///< No other voter exists that could send the data.
+  kPromisesUnknown,      ///< The member needs a new id, but --self-repair is not "replace" or it was restored.
+  kTooOften,             ///< The member was already refilled within --self-repair-interval.
+  kNoMajority,           ///< The only other voter would need this member's vote, which it cannot safely give.
+  kNoRoom,               ///< There is not enough disk space for new files beside the old ones.
+  kLogDirectoryAbsent = kFilesMayBeElsewhere,  ///< The former name.
 };
 
-/// What is known about a member whose files are in doubt. examine() finds it out.
+/// What examine() has found out about a member's files. In these names, "log" means the WAL.
 struct Facts {
   Mode mode = Mode::kRefill;
-  /// One of the first three reasons, which forbid any repair.
+  /// kFilesMayBeElsewhere, kForeignFiles or kForced if one of them applies. Each forbids every repair.
   Reason obstacle = Reason::kNone;
 
   bool database_damaged = false;
   bool log_damaged = false;
+  /// The operator has run `etcdppctl member repair`.
   bool requested = false;
+  /// The database differs from those of a quorum.
   bool diverged = false;
+  /// The data directory was restored from a backup.
   bool restored = false;
 
-  /// Whether another member has a vote, and how many voters there are. The count is 0 if it is not known.
   bool has_other_voters = false;
+  /// The number of voters in the cluster. It is 0 if that is unknown, or if this member is a learner.
   std::size_t voters = 0;
 
-  /// The highest term in which the member may have promised anything. Nothing if no file bounds it.
+  /// The highest term in which the member may have voted or acknowledged an entry. Empty if no file proves a limit.
   std::optional<raft::Term> highest_term{};
   /// The term and the index of the last entry that the member had, if the files prove them.
   std::optional<std::pair<raft::Term, raft::Index>> end_of_log{};
-  /// The floor of a refill that is not finished.
+  /// The voting restriction (raft/floor.h) of an earlier refill that has not finished.
   std::optional<raft::Floor> floor{};
 
-  /// The log has every entry that made the database.
+  /// The WAL has every entry that the database has applied, starting with entry 1.
   bool log_has_history = false;
-  /// The hard state and all entries after those of the database can be read.
+  /// The WAL's hard state, and all entries that the database has not applied yet, can be read.
   bool rest_is_intact = false;
 
   /// Which repairs have begun within --self-repair-interval.
@@ -68,7 +73,7 @@ struct Facts {
   bool replayed_recently = false;
   bool rewrote_recently = false;
 
-  /// Whether new files fit beside the old ones.
+  /// Whether there is disk space for new files beside the old ones.
   bool room_for_database = true;
   bool room_for_log = true;
 };
@@ -76,12 +81,13 @@ struct Facts {
 struct Decision {
   Action action = Action::kNone;
   Reason reason = Reason::kNone;
-  /// For kRefill.
+  /// For kRefill: the voting restriction that applies until the member has caught up.
   raft::Floor floor{};
   friend bool operator==(const Decision&, const Decision&) = default;
 };
 
-/// Chooses the mildest repair that keeps all promises. It is a pure function.
+/// Chooses the least disruptive repair after which the member can neither vote twice in a term nor help to elect a
+/// leader that lacks a committed entry. It is a pure function. The library's README lists the cases.
 Decision decide(const Facts& facts);
 
 }  // namespace etcdpp::repair

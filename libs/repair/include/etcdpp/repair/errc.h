@@ -6,15 +6,17 @@ namespace etcdpp::repair {
 
 /// Why a member cannot rely on its files, or cannot repair them.
 enum class Errc {
-  /// The log lacks a segment, a term or a vote that the promises record.
+  /// The WAL lacks a segment, a term or a vote that the promises file (promises.h) records.
   kLogBehindPromises = 1,
-  /// The member is under a floor, and no copy of that floor can be read.
+  /// The member was getting its data from the leader again, and its voting restriction cannot be read.
   kFloorLost,
+  /// A newer release has written the promises file.
   kNewerFormat,
-  /// The member is under a floor, so its files are not the whole state yet.
+  /// The member is still getting its data from the leader, so its files are incomplete.
   kRefilling,
+  /// The file is not the `report.json` of a repair.
   kNoReport,
-  /// A running member has been told of damage, and will not repair it.
+  /// A running member has found damage, and will not repair it.
   kNotRepaired,
 };
 

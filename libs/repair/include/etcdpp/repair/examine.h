@@ -17,27 +17,28 @@ namespace etcdpp::repair {
 /// The settings of a member that matter for a repair.
 struct Setting {
   std::string data_dir;
-  /// Empty if the log is in `member/wal`.
+  /// Empty if the WAL is in `member/wal`.
   std::string wal_dir{};
   Mode mode = Mode::kRefill;
+  /// --self-repair-interval.
   base::Duration interval = std::chrono::hours(24);
-  /// Since 1970.
+  /// The current Unix time.
   std::int64_t now_milliseconds = 0;
   /// Whether the operator has given --force-new-cluster or --force-truncate-wal.
   bool forced = false;
-  /// Whether --initial-cluster names other members. It counts only if no file tells the members.
+  /// Whether --initial-cluster names other members. It is used only if the promises file lists none.
   bool names_others = false;
   std::uint64_t segment_size_bytes = wal::kSegmentSize;
 };
 
 struct Examination {
   Facts facts;
-  /// The promises as they are stored, or else as far as the other files tell them.
+  /// The contents of the promises file. If that is lost, the ids, term and vote come from the WAL and the database.
   Promises promises;
 };
 
-/// Collects the facts for decide(). It reads the whole log, but only a few pages of the database: the finding says
-/// whether that is damaged. It changes nothing. Errors: kNewerFormat, and those of the system that are not damage,
+/// Collects the facts for decide(). It reads the whole WAL, but only a few pages of the database: the finding says
+/// whether that is damaged. It changes nothing. Errors: kNewerFormat, and system errors that are not damage,
 /// such as a missing permission.
 base::Result<Examination> examine(base::Env& env, const Setting& setting, Finding::Kind finding);
 

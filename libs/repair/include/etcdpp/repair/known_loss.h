@@ -9,9 +9,10 @@ namespace etcdpp::repair {
 
 /// The durable markers of a member that knows it has lost acknowledged entries (docs/formats/promises.md).
 ///
-/// - The fence, in the WAL directory, says that this WAL is incomplete. It can be used only under a floor.
-/// - `LOST`, on both disks, says that the promises are outdated too. No floor can be computed, so the member needs a
-///   new id.
+/// - The fence is a directory among the WAL segments, at which etcd and older releases fail. It says that the WAL is
+///   incomplete, so the member may run only with a floor: a voting restriction that covers the loss (raft/floor.h).
+/// - `LOST`, in both the data directory and the WAL directory, says that the recorded term and vote (promises.h) are
+///   outdated too. No floor can be computed from them, so the member needs a new id.
 ///
 /// The markers have no contents that could be damaged. A change is durable when it returns, and can be repeated after
 /// a crash. Threads: any.
@@ -28,12 +29,14 @@ class KnownLoss {
   /// kLogBehindPromises for a fence without a floor.
   base::Result<> check(bool has_floor) const;
 
+  /// Creates the fence.
   base::Result<> fence() const;
   /// Call it when the WAL is complete again. The fence stays if the promises are outdated.
   base::Result<> remove_fence() const;
-  /// Marks both disks. If one fails, the other is still marked.
+  /// Creates `LOST` in both directories. If one disk fails, the other is still marked.
   base::Result<> mark_promises_outdated() const;
-  /// Removes all markers, and `member/REFILLING`. Call it when the id is retired, or the loss is accepted.
+  /// Removes all markers, and `member/REFILLING`. Call it when the member gives up its id, or the operator accepts the
+  /// loss.
   base::Result<> clear() const;
 
  private:

@@ -16,36 +16,37 @@
 
 namespace etcdpp::repair {
 
-/// The repairs after which a member keeps its id.
+/// The repairs after which a member keeps its id. Action in decision.h describes them.
 enum class Method { kRefill, kReplay, kRewriteLog };
 inline constexpr std::array kMethods = {Method::kRefill, Method::kReplay, Method::kRewriteLog};
 /// "refill", "replay" or "rewrite-log".
 std::string_view to_string(Method method);
 
-/// What a member must still know when its log or its database is lost (docs/formats/promises.md). Any peer can replace
-/// data, but only the member knows what it has promised.
+/// The member's ids, term and vote, stored outside the WAL and the database (docs/formats/promises.md). Any peer can
+/// replace lost data, but only the member knows in which terms it has voted and acknowledged entries.
 struct Promises {
   std::uint64_t member_id = 0;
   std::uint64_t cluster_id = 0;
-  /// The term and the vote that the log has synced. No message of a later term or vote has left the member.
+  /// The term and the vote in the WAL at its last fsync. The member has sent no message with a later term or vote.
   raft::Term term = 0;
   raft::NodeId vote = raft::kNone;
-  /// The sequence number of the log's newest segment.
+  /// The sequence number of the WAL's newest segment.
   std::uint64_t segment = 0;
   /// The flag --wal-dir as it was given.
   std::string wal_dir{};
-  /// The members of the cluster, without their client URLs. The list may be a moment old.
+  /// The members of the cluster, without their client URLs. The list may be slightly out of date.
   std::vector<wal::MemberRecord> members{};
-  /// Whether everything in the database has come through this log, from entry 1 on.
+  /// Whether the database was built only from this WAL's entries, without a snapshot or a restore.
   bool log_has_history = false;
-  /// Set from the beginning of a refill until the member has caught up.
+  /// The voting restriction of a member that has given up its files, until it has caught up with the leader.
   std::optional<raft::Floor> floor{};
 
-  /// A repair whose work on the files is not finished. The next start continues it.
+  /// A repair that has not yet replaced all damaged files. The next start continues it.
   struct Underway {
     Method method = Method::kRefill;
-    /// The name of its directory in `member`.
+    /// The name of the directory in `member` that receives the old files.
     std::string directory{};
+    /// Whether all old files have been moved there.
     bool is_set_aside = false;
     friend bool operator==(const Underway&, const Underway&) = default;
   };
@@ -61,7 +62,7 @@ struct Promises {
   Tally& tally(Method method) { return tallies[static_cast<std::size_t>(method)]; }
   const Tally& tally(Method method) const { return tallies[static_cast<std::size_t>(method)]; }
 
-  /// Whether a log that ends with this hard state has lost the term or the vote.
+  /// Whether a WAL that ends with this hard state has lost the term or the vote.
   bool exceed(const raft::HardState& state) const {
     return state.term < term || (state.term == term && vote != raft::kNone && state.vote != vote);
   }
@@ -70,17 +71,17 @@ struct Promises {
 
 /// `member/etcdpp/promises` of a data directory.
 std::string promises_path(const std::string& data_dir);
-/// `member/REFILLING`, which exists under a floor and has the promises once more.
+/// `member/REFILLING`, a duplicate of the promises file that exists while Promises::floor is set.
 std::string refilling_path(const std::string& data_dir);
 inline bool is_refilling(base::Env& env, const std::string& data_dir) {
   return env.exists(refilling_path(data_dir));
 }
 
-/// The newest intact copy, or nothing if there is none. Errors: kFloorLost, kNewerFormat and those of the system.
+/// Reads the newest intact copy from both files, if there is one. Errors: kFloorLost, kNewerFormat and system errors.
 base::Result<std::optional<Promises>> read_promises(base::Env& env, const std::string& data_dir);
 
-/// Renames the file to `promises.kept`, if there is one. Call it before a program that does not know the file works on
-/// the directory, or when one has. The error is kRefilling under a floor.
+/// Renames the promises file to `promises.kept`, if it exists. Call it before or after etcd runs on the directory,
+/// because etcd votes without updating the file. It fails with kRefilling while `member/REFILLING` exists.
 base::Result<> retire_promises(base::Env& env, const std::string& data_dir);
 
 /// Writes the promises of a member. The file has two copies, which are synced one after the other. So a crash leaves
@@ -95,8 +96,8 @@ class PromiseFile {
   /// What was read or written last.
   const std::optional<Promises>& promises() const { return promises_; }
 
-  /// The promises are durable when this returns. If the disk has no room, the file is removed instead, since no file
-  /// is better than a stale one; the next call tries again. During a repair, that is an error.
+  /// The promises are durable when this returns. If the disk is full, the file is removed, because an outdated file
+  /// would be unsafe, and the next call tries again. During a repair, a full disk is an error instead.
   base::Result<> write(Promises promises);
 
  private:
@@ -113,8 +114,8 @@ class PromiseFile {
   std::size_t first_copy_ = 0;
 };
 
-/// `member/RESTORED` says that the directory was made from a backup. Its member never asks for a new id, because that
-/// would undo a restore of one member after the other.
+/// `member/RESTORED` says that the directory was made from a backup. Its member never asks for a new id: while
+/// members are restored one at a time, it would rejoin the old cluster and lose the restored data.
 base::Result<> mark_restored(base::Env& env, const std::string& data_dir);
 bool was_restored(base::Env& env, const std::string& data_dir);
 

@@ -10,10 +10,10 @@
 
 namespace etcdpp::repair {
 
-/// The files that `snapshot restore` has written, while the WAL has no later entry.
+/// Describes a WAL that `snapshot restore` has written, and to which no entry has been appended since.
 ///
-/// An operator may have copied them over `member/wal` and `member/snap`. The promises of the old member are then still
-/// there, and with the old cluster token they have the same ids.
+/// An operator may have copied restored files over `member/wal` and `member/snap`. The old member's promises file
+/// (promises.h) is then still there. If the restore used the old cluster token, both have the same ids.
 struct FreshRestore {
   wal::Metadata owner;
   raft::HardState state;
@@ -22,13 +22,14 @@ struct FreshRestore {
 /// A restore writes its entries and its database in this term. Every leader has a later one.
 inline constexpr raft::Term kRestoreTerm = 1;
 
-/// Finds out whether the WAL ends with a restored database that has applied `index` in kRestoreTerm. It changes
-/// nothing, and finds nothing in files that it cannot read. An empty `wal_dir` is `member/wal`.
+/// Checks whether the WAL still ends at `index`, the last entry of a restored database. The result is empty if it does
+/// not, or cannot be read. No file is changed. An empty `wal_dir` means `member/wal`.
 std::optional<FreshRestore> find_fresh_restore(base::Env& env, const std::string& data_dir, const std::string& wal_dir,
                                                raft::Index index);
 
-/// Fits the old promises to the restored files. Those of another id are dropped. Those of the same id keep their term,
-/// and the WAL is fenced, because it lacks what the old cluster relies on. The call can be repeated after a crash.
+/// Updates the promises file for the restored member. If the ids differ, the old contents are dropped. Otherwise, the
+/// term does not go back, and the WAL is marked as incomplete (known_loss.h), because it lacks entries that the member
+/// has acknowledged to the old cluster. The call can be repeated after a crash.
 base::Result<> adopt_restore(base::Env& env, const std::string& data_dir, const std::string& wal_dir,
                              const FreshRestore& restore);
 

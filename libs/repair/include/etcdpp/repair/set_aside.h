@@ -12,7 +12,7 @@
 namespace etcdpp::repair {
 
 /// A repair destroys nothing. It moves the old files to `member/damaged-<time>`, which is laid out as a data directory,
-/// so that every tool opens it. Files on another file system go to a directory of the same name in their own one.
+/// so that every tool opens it. Files on another file system go to a `damaged-<time>` in their own directory.
 
 /// The file `report.json` of such a directory.
 struct Report {
@@ -30,10 +30,10 @@ struct Report {
 
 /// Creates the directory for a repair that begins now, with its report, and returns its name. Both are durable.
 base::Result<std::string> begin_report(base::Env& env, const std::string& data_dir, const Report& report);
-/// Errors: kNoReport if the file is not a report, and those of the system.
+/// Errors: kNoReport if the file is not a report, and system errors.
 base::Result<Report> read_report(base::Env& env, const std::string& directory);
 
-/// The paths of these directories in a data directory, the oldest first.
+/// The paths of all `damaged-<time>` directories in a data directory, the oldest first.
 std::vector<std::string> damaged_directories(base::Env& env, const std::string& data_dir);
 
 /// Moves files of a stopped member into the directory of one repair. Each call is durable when it returns, and can be
@@ -43,15 +43,15 @@ class SetAside {
   /// `name` is the result of begin_report(). An empty `wal_dir` is `member/wal`.
   SetAside(base::Env& env, const std::string& data_dir, const std::string& wal_dir, const std::string& name);
 
-  /// The segments and the snapshot files.
+  /// Moves the WAL segments and the snapshot files.
   base::Result<> log() const;
-  /// The database, those that were received, and the mark of their divergence.
+  /// Moves the database, any databases received from a leader, and `member/DIVERGED`.
   base::Result<> database() const;
-  /// Log, database and promises. What is left is the directory of a new member.
+  /// Moves the WAL, the database and the promises file, so that a new member can start in the directory.
   base::Result<> everything() const;
 
   const std::string& path() const { return path_; }
-  /// Where the log is after log().
+  /// The directory to which log() moves the WAL segments.
   std::string log_directory() const;
 
  private:

@@ -8,13 +8,13 @@
 
 namespace etcdpp::server {
 
-/// The start of a member under a new id (state/replacement.h) asks these questions about its directory.
+/// Checks of the data directory for a member that rejoins its cluster with a new id (state/replacement.h).
 
-/// A finding if the directory has files that must be set aside before the member gets a new id: those of the id that
-/// its request retires, or, with --self-repair=replace, a database that has lost both its log and its promises.
+/// Reports files that must be moved away first: those of the old id that `member/REPLACING` names, or, with
+/// --self-repair=replace, a database that has neither a WAL nor a promises file.
 std::optional<repair::Finding> find_retired_files(const config::Config& config, base::Env& env);
 
-/// Whether a directory without a member may ask for a new id. That needs --self-repair=replace. It must not come from
+/// Whether an empty member may request a new id. That needs --self-repair=replace. The directory must not come from
 /// `restore` or `recover`, have etcd's database, or have a --wal-dir that is absent.
 bool may_ask_for_new_id(const config::Config& config, base::Env& env);
 

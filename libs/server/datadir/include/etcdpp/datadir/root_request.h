@@ -9,14 +9,14 @@
 #include <etcdpp/base/result.h>
 
 /// How `etcdppctl auth reset-root` asks a running member for a new password of root: through the file
-/// `member/reset-root`. Unlike a socket, a file works across containers and with any length of the path, and need not
-/// be there while nobody asks.
+/// `member/reset-root`. Unlike a socket, a file works across containers and with any length of the path, and exists
+/// only during a request.
 ///
-/// The sender creates the file, locks it for writing, and writes the hash of the password. The member removes the name,
+/// The sender creates the file, locks it for writing, and writes the hash of the password. The member unlinks the file,
 /// and appends its answer to the open file. Two rules decide whether it obeys:
 ///
-/// - The file belongs to root, to the member's user or to the owner of `member`, and nobody else may write it. So it is
-///   not enough that a directory has careless permissions.
+/// - The file belongs to root, to the member's user or to the owner of `member`, and nobody else may write it. So write
+///   access to the directory is not enough to reset the password.
 /// - The sender still holds its lock. So a request that was killed, copied or restored from a backup does nothing.
 namespace etcdpp::server {
 
@@ -37,7 +37,7 @@ std::string root_request_path(std::string_view data_dir);
 /// Sends a request, and calls `wait` until the answer is there. `wait` pauses for a moment, and returns false to give
 /// up. No file is left in any case.
 ///
-/// Errors: those of the system; device_or_resource_busy if another sender is waiting; connection_refused if the member
+/// Errors: system errors; device_or_resource_busy if another sender is waiting; connection_refused if the member
 /// does not trust the file; timed_out if no member has taken it; operation_in_progress if one has, but did not answer.
 base::Result<RootAnswer> send_root_request(const std::string& data_dir, std::string_view hash,
                                            const std::function<bool()>& wait);
@@ -57,7 +57,7 @@ class Descriptor {
   int number_;
 };
 
-/// The member's side. It keeps to the directory that it has opened, whatever gets that name later. Threads: one.
+/// The member's side. It keeps using the directory that it has opened, even after a rename. Threads: one.
 class RootRequests {
  public:
   static base::Result<RootRequests> open(const std::string& data_dir);
@@ -65,7 +65,7 @@ class RootRequests {
   struct Request {
     std::string hash;
     Descriptor file;
-    /// The sender may have given up meanwhile.
+    /// Appends the answer to the file. It is not an error if the sender has stopped waiting.
     void answer(const RootAnswer& with) const;
   };
   /// Returns each request once. Without one, this costs one system call. A file that breaks the rules is removed, and

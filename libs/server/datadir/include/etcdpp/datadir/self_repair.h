@@ -15,13 +15,13 @@
 
 namespace etcdpp::server {
 
-/// What the owner of a member does when its files are damaged (docs/operations/repair.md). It uses no socket.
+/// How the server plans and begins the repair of damaged files (docs/operations/repair.md). It uses no socket.
 ///
 ///     auto member = Member::open(…);
 ///     if (!member) {
 ///       const RepairPlan plan = plan_repair(options, member.error());
 ///       remember_loss(options, plan);
-///       … return plan.refusal, unless the action is a repair; before a refill, wait for a sound member …
+///       … return plan.refusal, unless the action is a repair; before a refill, wait for a healthy peer …
 ///       ETCDPP_TRY(carry_out(options, plan));
 ///       member = Member::open(…);
 ///     }
@@ -36,31 +36,31 @@ struct RepairOptions {
 struct RepairPlan {
   repair::Decision decision;
   repair::Finding finding;
-  /// Among them are the ids, and the members that were last known.
+  /// The member's ids, term and vote, and the last known membership.
   repair::Promises promises;
-  /// For kNone, kRefuse and kNewId: the line for the operator, with the cause and the next step.
+  /// For kNone, kRefuse and kNewId: the error for the operator, with the cause and the next step.
   base::Error refusal;
-  /// The WAL has lost its end, on which other voters may rely.
+  /// The WAL has lost entries that the member may have acknowledged to other voters.
   bool lost_entries = false;
 };
 
 /// Whether this error of a start, or of a read of the database, shows damage. The next start finds it again.
 bool shows_damage(const base::Error& error);
 
-/// Whether a member has lived in the data directory, even if its log is lost.
+/// Whether a member has ever run on the data directory, even if its WAL is lost.
 bool has_member(const config::Config& config, base::Env& env);
 
 /// Decides what to do about the error with which bootstrap() has failed. It changes nothing.
 RepairPlan plan_repair(const RepairOptions& options, const base::Error& refused);
-/// The same for what a running member has found.
+/// Decides what to do about a problem that a running member has found. It changes nothing.
 RepairPlan plan_repair(const RepairOptions& options, const repair::Finding& finding);
 
-/// Fences the WAL if the plan has found lost entries. Call it before waiting or refusing: the evidence may be on the
-/// other disk, or in records that etcd ignores. A failure is logged.
+/// Marks the WAL as incomplete (repair/known_loss.h) if the plan has found lost entries. Call it before waiting or
+/// refusing, because the evidence may be on another disk, or in files that etcd ignores. A failure is logged.
 void remember_loss(const RepairOptions& options, const RepairPlan& plan);
 
-/// Writes the report, and records the repair in the promises. From then on, bootstrap() does the rest, also after a
-/// crash. For kNewId, it sets all files aside at once.
+/// Writes `report.json`, and records the repair in the promises file. Then bootstrap() does the rest, also after a
+/// crash. For kNewId, it moves all files to `member/damaged-<time>` at once.
 base::Result<> carry_out(const RepairOptions& options, const RepairPlan& plan);
 
 }  // namespace etcdpp::server
