@@ -3,6 +3,7 @@ etcdpp_add_library(config
           src/go_syntax.cc src/help.cc src/identity.cc src/initial_cluster.cc src/journal.cc src/log_settings.cc src/supported.cc src/url.cc src/validate.cc
           src/zap_logger.cc src/yaml_document.cc src/yaml_scalar.cc src/log_rotation.cc src/old_flags.cc src/rotating_file.cc src/posix_flags.cc
           src/etcd_service.cc src/idle_settings.cc src/source_address.cc src/renamed_file.cc src/write_advice.cc
+          src/restored_cluster_id.cc
   DEPS etcdpp::base
   PRIVATE_DEPS OpenSSL::Crypto PkgConfig::yaml ZLIB::ZLIB nlohmann_json::nlohmann_json)
 etcdpp_compile_alone(src/help.cc)

@@ -1,5 +1,6 @@
 #include <etcdpp/recovery/member_directory.h>
 
+#include <etcdpp/base/assert.h>
 #include <etcdpp/raft/conf_change_codec.h>
 #include <etcdpp/repair/promises.h>
 #include <etcdpp/wal/layout.h>
@@ -26,7 +27,7 @@ base::Bytes number(std::uint64_t value) {
 
 }  // namespace
 
-MemberDirectory::MemberDirectory(const Options& options, std::unique_ptr<Staging> staging) : options_(options), staging_(std::move(staging)) {
+MemberDirectory::MemberDirectory(const Options& options, std::unique_ptr<Staging> staging) : options_(options), term_(kFirstTerm), staging_(std::move(staging)) {
   for (const wal::MemberRecord& member : options_.member.members) put(Bucket::kMembers, base::hex(member.id), wal::member_json(member));
   put(Bucket::kMeta, backend::meta_key::kConsistentIndex, number(options_.member.members.size()));
   put(Bucket::kMeta, backend::meta_key::kTerm, number(kFirstTerm));
@@ -97,15 +98,21 @@ base::Result<> MemberDirectory::write_log() {
   snapshot.data = base::SharedBytes(wal::encode_store_document(self.members, {}, {}));
 
   ETCDPP_ASSIGN(const auto log, wal::Wal::create(options_.env, staging_->wal_dir(), {self.id, self.cluster_id}));
-  ETCDPP_TRY(log->save({.term = kFirstTerm, .vote = self.members.front().id, .commit = entries.size()}, entries));
+  ETCDPP_TRY(log->save({.term = term_, .vote = self.members.front().id, .commit = entries.size()}, entries));
   ETCDPP_TRY(wal::write_snapshot_file(options_.env, wal::snap_directory(staging_->data_dir()), snapshot));
   ETCDPP_TRY(log->save_snapshot({snapshot.metadata.index, snapshot.metadata.term, snapshot.metadata.conf_state}));
   return log->close();
 }
 
+void MemberDirectory::raise_term(std::uint64_t term, std::uint64_t new_cluster_id) {
+  ETCDPP_ASSERT(term > term_ && new_cluster_id != options_.member.cluster_id, "a raised term needs a new cluster ID");
+  term_ = term;
+  options_.member.cluster_id = new_cluster_id;
+}
+
 base::Result<> MemberDirectory::finish() {
   while (!changes_.empty()) ETCDPP_TRY(write_first_change());
-  ETCDPP_TRY(database_->finish());
+  ETCDPP_TRY(database_->finish(options_.member.cluster_id));
   // This closes the files, which are about to be renamed.
   database_.reset();
   ETCDPP_TRY(write_log());

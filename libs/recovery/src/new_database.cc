@@ -13,7 +13,10 @@ class OwnDatabase final : public NewDatabase {
   explicit OwnDatabase(std::unique_ptr<backend::FreshDatabase> fresh) : fresh_(std::move(fresh)) {}
 
   base::Result<> add(backend::Bucket bucket, base::BytesView key, base::BytesView value) override { return fresh_->add(bucket, key, value); }
-  base::Result<> finish() override { return fresh_->finish(); }
+  base::Result<> finish(std::uint64_t cluster_id) override {
+    fresh_->set_cluster_id(cluster_id);
+    return fresh_->finish();
+  }
 
  private:
   std::unique_ptr<backend::FreshDatabase> fresh_;
@@ -27,7 +30,7 @@ class EtcdDatabase final : public NewDatabase {
     ETCDPP_TRY(begin_buckets(static_cast<std::size_t>(bucket)));
     return file_->rows().add(key, value);
   }
-  base::Result<> finish() override {
+  base::Result<> finish(std::uint64_t /*cluster_id*/) override {
     ETCDPP_TRY(begin_buckets(backend::kBuckets.size()));
     ETCDPP_TRY(file_->finish());
     return {};

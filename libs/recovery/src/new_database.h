@@ -17,7 +17,7 @@ class NewDatabase {
  public:
   virtual ~NewDatabase() = default;
   virtual base::Result<> add(backend::Bucket bucket, base::BytesView key, base::BytesView value) = 0;
-  virtual base::Result<> finish() = 0;
+  virtual base::Result<> finish(std::uint64_t cluster_id) = 0;
 };
 
 /// A database of etcdpp, `member/etcdpp/data.lmdb`.

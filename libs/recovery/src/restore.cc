@@ -6,6 +6,7 @@
 
 #include <etcdpp/base/crc32c.h>
 #include <etcdpp/base/worker.h>
+#include <etcdpp/config/restored_cluster_id.h>
 #include <etcdpp/exchange/import.h>
 #include <etcdpp/mvcc/compaction.h>
 #include <etcdpp/mvcc/revision.h>
@@ -184,6 +185,10 @@ base::Result<Restored> restore(const RestoreOptions& options, const Progress& pr
   if (options.expected_state_hash && *options.expected_state_hash != restored.state_hash)
     return base::Error(Errc::kOtherState, "its state has the hash " + std::to_string(restored.state_hash) + " at revision " + std::to_string(restored.revision) + ", and not " +
                                               std::to_string(*options.expected_state_hash) + "; give it the same files and flags as the first member, or restore all members again");
+  if (options.term > 1) {
+    restored.member.cluster_id = config::restored_cluster_id(restored.member.cluster_id, restored.state_hash, options.term);
+    directory->raise_term(options.term, restored.member.cluster_id);
+  }
   if (!options.dry_run) ETCDPP_TRY(directory->finish());
   return restored;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <etcdpp/backend/database_file.h>
+#include <etcdpp/config/restored_cluster_id.h>
 #include <etcdpp/mvcc/compaction.h>
 #include <etcdpp/raft/conf_change_codec.h>
 #include <etcdpp/recovery/errc.h>
@@ -38,7 +39,7 @@ Rows expected(Rows rows, const NewMember& member) {
   return rows;
 }
 
-void check_log(base::Env& env, const std::string& wal_dir, const NewMember& member) {
+void check_log(base::Env& env, const std::string& wal_dir, const NewMember& member, raft::Term term = 1) {
   const auto metadata = wal::read_metadata(env, wal_dir);
   REQUIRE(metadata.has_value());
   CHECK(metadata->node_id == member.id);
@@ -50,11 +51,12 @@ void check_log(base::Env& env, const std::string& wal_dir, const NewMember& memb
   CHECK(start->marker.term == 1);
   const auto read = wal::read_all(env, wal_dir, {});
   REQUIRE(read.has_value());
-  CHECK(read->hard_state == raft::HardState{.term = 1, .vote = member.members.front().id, .commit = count});
+  CHECK(read->hard_state == raft::HardState{.term = term, .vote = member.members.front().id, .commit = count});
   REQUIRE(read->entries.size() == count);
   for (std::size_t i = 0; i < count; ++i) {
     const auto change = raft::decode_conf_change(read->entries[i].data.view());
     REQUIRE(change.has_value());
+    CHECK(read->entries[i].term == 1);
     CHECK(change->node_id == member.members[i].id);
     CHECK(change->context == wal::member_json(member.members[i]));
   }
@@ -89,6 +91,28 @@ TEST_CASE("restore: etcd gets the rows of the snapshot, and the members of the f
     CHECK(*env.list(options.data_dir) == std::vector<std::string>{"member"});
   }
   CHECK(*env.list("/data") == std::vector<std::string>{"m1", "m2", "m3"});
+}
+
+TEST_CASE("restore: a raised term changes only the hard state and the cluster ID") {
+  test::FaultEnv env;
+  REQUIRE(env.make_directories("/saved"));
+  write_snapshot(env, "/saved/snap.db", example_rows(5));
+  const auto cluster_of = [&env](const std::string& directory, raft::Term term, std::uint64_t bump) {
+    RestoreOptions options = options_in(env, directory);
+    options.term = term;
+    options.bump_revision = bump;
+    const auto restored = restore(options);
+    REQUIRE(restored.has_value());
+    check_log(env, directory + "/member/wal", restored->member, term);
+    return restored->member.cluster_id;
+  };
+  const std::uint64_t raised = cluster_of("/data/raised", 50, 0);
+  CHECK(config::is_restored_cluster_id(raised, cluster_of("/data/plain", 1, 0)));
+  CHECK(cluster_of("/data/again", 50, 0) == raised);
+  CHECK(cluster_of("/data/other-term", 51, 0) != raised);
+  CHECK(cluster_of("/data/other-state", 50, 1) != raised);
+  // Every release must compute this ID.
+  CHECK(config::restored_cluster_id(0xcdf818194e3a8c32, 7, 2'000'000) == 0x7b36418a4e3a8c32U);
 }
 
 TEST_CASE("restore: etcdppd gets the same rows") {

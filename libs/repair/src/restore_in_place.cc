@@ -18,7 +18,8 @@ std::optional<FreshRestore> find_fresh_restore(base::Env& env, const std::string
   if (!log || !log->damage.empty() || !log->owner || log->end != std::pair(kRestoreTerm, index)) return std::nullopt;
   // A refill may be about to set these files aside, or may have received the same state from a restored leader.
   const auto stored = read_promises(env, data_dir).value_or(std::nullopt);
-  const bool has_run = log->hard_state.term > kRestoreTerm;
+  // A restore that raises the term also changes the cluster ID, so its term alone does not show that it has run.
+  const bool has_run = stored && stored->cluster_id == log->owner->cluster_id && log->hard_state.term > kRestoreTerm;
   if (stored && stored->floor && has_run) return std::nullopt;
   if (stored && stored->underway && (has_run || KnownLoss(env, data_dir, wal_dir).is_fenced())) return std::nullopt;
   return FreshRestore{*log->owner, log->hard_state};

@@ -25,6 +25,7 @@
 #include <etcdpp/api/maintenance/maintenance_service.h>
 #include <etcdpp/api/maintenance/repair_service.h>
 #include <etcdpp/api/watch/watch_service.h>
+#include <etcdpp/archive/names.h>
 #include <etcdpp/base/processors.h>
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/base/storage_fault.h>
@@ -434,7 +435,12 @@ void Server::Running::add_archive(base::Env& env, std::optional<Archiver::Target
   if (network_) timelines_->add_endpoint(network_->http(), readers_);
   if (!target) return;
   archiver_ = std::make_unique<Archiver>(*member_, *timelines_, env, *std::move(target));
-  metrics_page_->add([this](Families& families) { archiver_->collect(families); });
+  metrics_page_->add([this](Families& families) {
+    archiver_->collect(families);
+    const auto timeline = timelines_->known();
+    families.gauge("etcdpp_archive_timeline_info", "Always 1. The label is the timeline that this member archives to, or empty until it has one.", 1,
+                   {{"timeline", timeline ? archive::id_of(*timeline) : std::string()}});
+  });
 }
 
 void Server::Running::add_services(std::uint64_t seed) {

@@ -19,6 +19,7 @@ struct Goal {
   std::string name;
   std::optional<std::uint64_t> index{};
   std::int64_t revision = 0;
+  const HighWaterMark* bump_above = nullptr;
 
   bool is_before(const wal::Moment& moment) const { return index ? *index < moment.index : revision < moment.revision; }
   bool is_after(const wal::Moment& moment) const { return index ? *index > moment.index : revision > moment.revision; }
@@ -32,7 +33,7 @@ Goal goal_of(const PastWish& wish, const recovery::Times& times, const archive::
   if (state.time) return {"the state of " + base::rfc3339(*state.time)};
   const std::vector<archive::RecoveryWindow> windows = coverage.windows();
   const wal::Moment newest = wish.latest || windows.empty() ? *times.last : windows.back().last;
-  return {fmt::format("the newest state, revision {},", newest.revision), newest.index};
+  return {fmt::format("the newest state, revision {},", newest.revision), newest.index, 0, wish.bump_above};
 }
 
 std::optional<base::Error> shortfall_for(const Goal& goal, const PastSources& sources) {
@@ -58,6 +59,7 @@ std::optional<base::Error> shortfall_for(const Goal& goal, const PastSources& so
   }
   if (nearest)
     text += fmt::format(" Name the data directory of a member too, or use --to-revision {}", nearest->revision);
+  if (nearest && goal.bump_above != nullptr) text += " " + goal.bump_above->bump_flags(nearest->revision);
   return base::Error(recovery::Errc::kUnreachable, text);
 }
 

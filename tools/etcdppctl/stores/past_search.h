@@ -6,6 +6,7 @@
 #include <etcdpp/base/progress_bar.h>
 #include <etcdpp/recovery/history.h>
 
+#include "high_water_mark.h"
 #include "past_sources.h"
 #include "reports/past_report.h"
 
@@ -18,6 +19,8 @@ struct PastWish {
   bool latest = false;
   /// Also finds out what else could be restored.
   bool dry_run = false;
+  /// Set if `latest` implies a revision bump. Advice to restore an older state instead must keep that bump.
+  const HighWaterMark* bump_above = nullptr;
 
   bool names_a_state() const { return latest || state.revision || state.time || state.index; }
 };

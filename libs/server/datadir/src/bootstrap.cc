@@ -11,6 +11,7 @@
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/config/identity.h>
+#include <etcdpp/config/restored_cluster_id.h>
 #include <etcdpp/datadir/snapshot_recovery.h>
 #include <etcdpp/exchange/advice.h>
 #include <etcdpp/repair/errc.h>
@@ -154,6 +155,11 @@ base::Result<Bootstrapped> begin_new(const BootstrapOptions& o, Bootstrapped boo
 base::Result<Bootstrapped> begin_again(const BootstrapOptions& o, const wal::Metadata& metadata, const repair::Promises& promises, Bootstrapped boot) {
   // A member that joins got its ids from the cluster, and gets all its entries from the leader.
   if (o.config.initial_cluster_state != "existing" && !read_replacement(o.env, o.config)) ETCDPP_TRY(read_flags(o, boot));
+  // With these flags, a member joins a restored cluster instead of bootstrapping one.
+  if (config::is_restored_cluster_id(metadata.cluster_id, boot.cluster_id)) {
+    boot.cluster_id = metadata.cluster_id;
+    boot.bootstrap_peers.clear();
+  }
   if (boot.member_id != metadata.node_id || boot.cluster_id != metadata.cluster_id)
     return base::Error(Errc::kBadDataDirectory,
                        fmt::format("{} was created for member {:x} of cluster {:x} and is still empty, but the flags name member {:x} of "

@@ -1,8 +1,10 @@
 #include <etcdpp/peering/origin_guard.h>
 
+#include <cstdlib>
 #include <utility>
 
 #include <etcdpp/base/bytes.h>
+#include <etcdpp/config/restored_cluster_id.h>
 #include <etcdpp/peering/corruption_checks.h>
 #include <etcdpp/state/errc.h>
 
@@ -17,7 +19,10 @@ void ask_about_store(const AskPeer& ask, std::uint64_t cluster_id, std::function
     const bool has_version = read_versions(*told).cluster.has_value();
     ask(has_version ? net::OutgoingRequest{.target = "/members"} : hash_question(0),
         [cluster_id, has_version, done](const base::Result<PeerAnswer>& answer) {
-          if (!answer || !answer->is_of_cluster(cluster_id)) return done(PeerStore::kUnknown);
+          if (!answer) return done(PeerStore::kUnknown);
+          const std::uint64_t theirs = std::strtoull(answer->header("X-Etcd-Cluster-ID").c_str(), nullptr, 16);
+          if (config::is_restored_cluster_id(theirs, cluster_id)) return done(PeerStore::kRestored);
+          if (theirs != cluster_id) return done(PeerStore::kUnknown);
           if (has_version) return done(PeerStore::kUsed);
           const auto hash = read_hash(*answer);
           if (!hash) return done(PeerStore::kUnknown);
@@ -41,6 +46,12 @@ void OriginGuard::ask(raft::NodeId id, std::function<void()> if_empty) {
     if (store == PeerStore::kUsed && !met_data_.exchange(true)) {
       ports_.logger.info("another member has data, and this one has none; it waits for a leader that sends them",
                          {{"remote-peer-id", base::hex(id)}});
+    }
+    if (store == PeerStore::kRestored && !met_data_.exchange(true)) {
+      ports_.logger.error(
+          "this member started empty before its restored peers, so it has the wrong cluster ID. Stop it, delete its "
+          "data directory, which holds no keys, and start it again",
+          {{"remote-peer-id", base::hex(id)}});
     }
     if (store == PeerStore::kEmpty && !met_data_) if_empty();
   });

@@ -51,6 +51,12 @@ struct GuardedMember {
                      .send = [this](raft::Message message) { sent.push_back(std::move(message)); }}};
 };
 
+TEST_CASE_FIXTURE(GuardedMember, "origin guard: empty members elect no leader beside a restored cluster") {
+  others[2] = {.version = "3.7.0", .cluster = "7000000c1"};
+  others[3] = {};
+  CHECK(campaign().empty());
+}
+
 TEST_CASE_FIXTURE(GuardedMember, "origin guard: only members that say they are empty are asked for votes") {
   CHECK(campaign().empty());
   others[3] = {};

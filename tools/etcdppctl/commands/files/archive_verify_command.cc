@@ -1,6 +1,7 @@
 #include <optional>
 #include <ostream>
 #include <thread>
+#include <tuple>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -10,6 +11,8 @@
 #include <etcdpp/recovery/restore.h>
 
 #include "archive_commands.h"
+#include "probes/metric_sample.h"
+#include "probes/metrics_page.h"
 #include "session/session.h"
 #include "stores/past_search.h"
 #include "system/offline_failure.h"
@@ -20,6 +23,7 @@ namespace etcdpp::ctl {
 namespace {
 
 constexpr auto kListAgainAfter = std::chrono::milliseconds(500);
+constexpr auto kTimelineRequestTimeout = std::chrono::seconds(5);
 /// A hash covers the history since the last compaction, so it is taken again if a compaction has just come.
 constexpr int kMaxVerifications = 3;
 
@@ -27,6 +31,8 @@ constexpr int kMaxVerifications = 3;
 struct LiveState {
   etcdserverpb::HashKVResponse hash;
   std::uint64_t index = 0;
+  std::string endpoint;
+  client::TlsOptions tls;
 };
 
 base::Result<LiveState> ask_live_state(Session& session, const std::string& endpoint) {
@@ -34,7 +40,7 @@ base::Result<LiveState> ask_live_state(Session& session, const std::string& endp
   ETCDPP_ASSIGN(const auto hash, client->hash_kv({}, session.short_call()));
   ETCDPP_ASSIGN(const auto status, client->status({}, session.short_call()));
   // The applied index is published an instant after the keys, but the commit index is never behind them.
-  return LiveState{hash, std::max(status.raftindex(), status.raftappliedindex())};
+  return LiveState{hash, std::max(status.raftindex(), status.raftappliedindex()), endpoint, client->options().tls};
 }
 
 Outcome<std::optional<LiveState>> live_state(Session& session) {
@@ -52,15 +58,41 @@ Outcome<std::optional<LiveState>> live_state(Session& session) {
                           "). A large database needs a longer --command-timeout, and --offline needs no cluster");
 }
 
-/// Why the archives do not have the state of the cluster, if they do not. Its timeline is the latest one with its id.
+/// Asks the member for the ID of its timeline. etcd, older releases and members that do not archive report none.
+std::optional<std::string> ask_timeline(const LiveState& live) {
+  const FetchedPage metrics = fetch_metrics(live.endpoint, live.tls, kTimelineRequestTimeout);
+  for (std::string_view rest = metrics.text; !rest.empty();)
+    if (const MetricSample sample = take_sample(rest); sample.name == "etcdpp_archive_timeline_info")
+      return sample.label("timeline");
+  return std::nullopt;
+}
+
+/// Returns the cluster's timeline, or null. If the member reports none, this prefers a timeline whose end is consistent
+/// with the member's state, and then the most recently written one. The comparison of hashes exposes a wrong choice.
+archive::Catalog* timeline_of_cluster(PastSources& sources, const LiveState& live) {
+  const std::optional<std::string> reported = ask_timeline(live);
+  const wal::Moment state{0, live.index, live.hash.header().revision()};
+  const auto rank = [&state](const archive::Catalog& catalog) {
+    const wal::Moment& end = catalog.items.back().end;
+    return std::tuple(archive::fit_together(state, end), end.wall_milliseconds);
+  };
+  archive::Catalog* best = nullptr;
+  for (archive::Catalog& catalog : sources.reader.timelines()) {
+    if (catalog.timeline.cluster_id != live.hash.header().cluster_id()) continue;
+    if (reported ? archive::id_of(catalog.timeline) == *reported : best == nullptr || rank(catalog) >= rank(*best))
+      best = &catalog;
+  }
+  return best;
+}
+
+/// Returns the reason why the archives cannot restore the cluster's state yet, or nothing if they can.
 std::optional<std::string> lack_of_state(PastSources& sources, const LiveState& live) {
   const std::uint64_t cluster = live.hash.header().cluster_id();
-  if (sources.timeline == nullptr)
-    for (archive::Catalog& catalog : sources.reader.timelines())
-      if (catalog.timeline.cluster_id == cluster) sources.timeline = &catalog;
+  if (sources.timeline == nullptr) sources.timeline = timeline_of_cluster(sources, live);
   if (sources.timeline == nullptr)
     return fmt::format(
-        "the archive has no timeline of cluster {:x}; check --endpoints, and --wal-archive of the members", cluster);
+        "the archive lacks the current timeline of cluster {:x}; check --endpoints, and --wal-archive of the members",
+        cluster);
   const archive::Coverage coverage = sources.timeline->coverage();
   const wal::Moment newest = *coverage.newest();
   if (newest.index < live.index)

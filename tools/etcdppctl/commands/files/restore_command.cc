@@ -20,8 +20,6 @@ namespace etcdpp::ctl {
 namespace {
 
 constexpr const char* kScratchName = "replaying";
-/// Clients may have seen revisions that the archive has not got.
-constexpr std::uint64_t kBumpOfLatest = 1'000'000'000;
 
 Outcome<std::int64_t> read_time(const std::string& text, std::int64_t now) {
   std::optional<std::int64_t> time = base::parse_rfc3339(text);
@@ -83,12 +81,28 @@ Outcome<> check_fixed_time(const Session& session, const PastWish& wish, const r
   return fail(kError, "a duration in --to-time would give each member of the cluster another state. This names the same moment, and prints the commands for the other members:\n  " + fixed.text());
 }
 
-base::Result<PastReport> restore_past(const Session& session, PastSources& sources, const PastWish& wish, recovery::RestoreOptions& options, ScratchDirectory& scratch,
+/// Chooses the revision and term at which the cluster starts, and warns if clients may have seen higher ones.
+void start_above(const HighWaterMark& mark, const Flags& flags, const PastWish& wish, recovery::RestoreOptions& options, PastReport& report) {
+  const std::int64_t revision = report.point->revision;
+  if (wish.bump_above != nullptr) options.bump_revision = mark.bump_from(revision);
+  if (flags.changed("term")) options.term = static_cast<std::uint64_t>(flags.integer("term"));
+  else if (options.format == recovery::Format::kEtcdpp) options.term = mark.next_term();
+  if (mark.revision() > revision && options.bump_revision <= static_cast<std::uint64_t>(mark.revision() - revision))
+    report.doubts.push_back("Clients may have seen revisions up to " + std::to_string(mark.revision()) + ". If they will use the restored cluster, restore with " + mark.bump_flags(revision) + ".");
+  if (options.term == 1)
+    report.doubts.emplace_back("The Raft term starts again from 1. Use an --initial-cluster-token that no earlier cluster had, or clients such as Patroni will reject the "
+                               "restored cluster, and old members can interfere with it.");
+}
+
+base::Result<PastReport> restore_past(const Session& session, PastSources& sources, const PastWish& wish, HighWaterMark& mark, recovery::RestoreOptions& options, ScratchDirectory& scratch,
                                       base::ProgressBar& progress) {
   ETCDPP_TRY(sources.unpack_snapshots(session.flags.list("identity"), scratch.path(), progress));
   auto found = find_past_state(sources, wish, options.rows, scratch.path(), options.clock, progress);
-  if (!found || wish.dry_run) return found;
+  if (!found || !found->point) return found;
   PastReport& report = *found;
+  mark.add(report.history);
+  start_above(mark, session.flags, wish, options, report);
+  if (wish.dry_run) return found;
   // A signal counts when the directory is complete.
   ETCDPP_TRY(scratch.without_interruption([&]() -> base::Result<> {
     progress.begin("writing " + options.data_dir, 0);
@@ -102,6 +116,7 @@ base::Result<PastReport> restore_past(const Session& session, PastSources& sourc
     if (!report.timeline.empty() || !sources.older.empty()) same_state.flag("--timeline", report.timeline.empty() ? kTimelineOfFormat1 : report.timeline);
     same_state.flag("--to-revision", std::to_string(report.point->revision));
     if (report.point->index != 0) same_state.flag("--to-index", std::to_string(report.point->index));
+    same_state.flag("--term", std::to_string(options.term));
     report.commands = commands_after_restore(options, restored, same_state);
     report.start = restored_text(options, restored, report.commands);
     return {};
@@ -111,11 +126,12 @@ base::Result<PastReport> restore_past(const Session& session, PastSources& sourc
 
 Outcome<> run_past_restore(Session& session) {
   const base::SystemClock clock;
-  const auto wish = read_past_wish(session, clock);
+  auto wish = read_past_wish(session, clock);
   if (!wish) return std::unexpected(wish.error());
   auto options = read_restore_flags(session, clock);
   if (!options) return std::unexpected(options.error());
-  if (wish->latest && !session.flags.changed("bump-revision")) options->bump_revision = kBumpOfLatest;
+  if (const std::int64_t term = session.flags.integer("term"); session.flags.changed("term") && (term < 1 || term > kMaxRestoredTerm))
+    return fail(kBadArgs, "--term must be between 1 and " + std::to_string(kMaxRestoredTerm));
   while (options->data_dir.size() > 1 && options->data_dir.ends_with('/')) options->data_dir.pop_back();
   if (auto fixed = check_fixed_time(session, *wish, *options); !fixed) return fixed;
   // Nobody should wait for what must fail.
@@ -125,13 +141,16 @@ Outcome<> run_past_restore(Session& session) {
   base::ProgressBar progress(clock, base::ProgressBar::standard_error());
   auto sources = PastSources::open(session.arguments(), session.flags.list("identity"), progress);
   if (!sources) return failed_offline(sources.error());
+  HighWaterMark mark;
+  mark.add(*sources);
+  if (wish->latest && !session.flags.changed("bump-revision")) wish->bump_above = &mark;
   if (auto chosen = sources->choose_timeline(wanted_timeline(session.flags)); !chosen) return chosen;
   // A dry run that only asks what is possible stays out of a directory that is in use.
   const auto scratch = ScratchDirectory::create({.result = options->data_dir + (usable ? "" : ".dry-run"), .name = kScratchName, .inputs = session.arguments(), .dry_run = wish->dry_run});
   if (!scratch) return failed_offline(scratch.error());
   if (wish->names_a_state()) session.io.err << (*scratch)->warning();
   options->scratch = (*scratch)->outer_path();
-  const auto report = restore_past(session, *sources, *wish, *options, **scratch, progress);
+  const auto report = restore_past(session, *sources, *wish, mark, *options, **scratch, progress);
   progress.clear();
   if (!report) return failed_offline(report.error());
   return session.printer->past(*report);
@@ -145,7 +164,8 @@ Command restore_command() {
   flags.insert(flags.end(), {{"to-revision", 0, kInt, "0", "restore the state after the transaction that made this revision"},
                              {"to-time", 0, kText, "", "restore the state of this time (2026-03-01T12:00:00Z), or of so long ago (10m); needs an archive"},
                              {"to-index", 0, kInt, "0", "restore the state after this WAL entry; with --to-revision, also check its revision"},
-                             {"latest", 0, kBool, "false", "restore the newest state; unless --bump-revision is given, the revision rises by a billion"},
+                             {"latest", 0, kBool, "false", "restore the newest state; unless --bump-revision is given, continue a billion revisions above every timeline"},
+                             {"term", 0, kInt, "0", "Raft term to start in, the same on all members (default: above every timeline, or 1 with --format etcd)"},
                              kIdentityFlag,
                              kTimelineFlag, kLifeFlag,
                              {"dry-run", 0, kBool, "false", "show what would be used and what can be restored, without writing anything"}});
@@ -158,6 +178,7 @@ Command restore_command() {
                      "snapshots, in any combination. They are only read. If a member is running, its WAL is used, but not its database.\n"
                      "An archive or a snapshot may be in a bucket: s3://BUCKET/PREFIX. An archive lacks the writes of the last seconds.\n\n"
                      "The working files need about three times the size of the database on the disk of --data-dir, and disappear at the end.\n"
+                     "Unless --term is 1, the cluster gets a new ID, so that it cannot disturb members of the old cluster that still run.\n"
                      "For a cluster of several members, it prints the command for each other member, which names and checks the same state.\n"
                      "--to-time must then be a timestamp, because a duration would select a different time in each run.",
           .examples = "$ etcdppctl restore s3://backups/etcd --identity backup.key --latest --data-dir /var/lib/etcd\n"

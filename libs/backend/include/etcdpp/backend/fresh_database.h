@@ -33,6 +33,8 @@ class FreshDatabase {
   ~FreshDatabase();
 
   base::Result<> add(Bucket bucket, base::BytesView key, base::BytesView value);
+  /// Replaces Options::cluster_id, for an ID that depends on the rows. Call it before finish().
+  void set_cluster_id(std::uint64_t id) { options_.cluster_id = id; }
   base::Result<> finish();
 
   /// The size of one transaction.
@@ -43,7 +45,7 @@ class FreshDatabase {
   base::Result<> begin();
   base::Result<> commit();
 
-  const Options options_;
+  Options options_;
   std::shared_ptr<void> lock_;
   std::unique_ptr<Environment> environment_;
   std::unique_ptr<Preallocation> preallocation_;

@@ -61,6 +61,9 @@ class MemberDirectory {
   base::Result<> add(backend::Bucket bucket, base::BytesView key, base::BytesView value);
   /// Adds a row, which replaces a later add() of the same key. The row must sort after all rows that add() has received so far.
   void put(backend::Bucket bucket, base::BytesView key, base::BytesView value);
+  /// Starts the member in a higher Raft term, which is safe only under a cluster ID that no old member has. The entries
+  /// keep term 1, so that they never look newer than real ones. Call it before finish().
+  void raise_term(std::uint64_t term, std::uint64_t new_cluster_id);
   base::Result<> finish();
 
   /// The directories that an interrupted attempt had left, and that create() has removed.
@@ -74,7 +77,8 @@ class MemberDirectory {
   base::Result<> write_first_change();
   base::Result<> write_log();
 
-  const Options options_;
+  Options options_;
+  std::uint64_t term_;
   std::unique_ptr<Staging> staging_;
   std::unique_ptr<NewDatabase> database_;
   /// The rows of put() that are not written yet.

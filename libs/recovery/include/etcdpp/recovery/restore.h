@@ -43,6 +43,9 @@ struct RestoreOptions {
   std::string scratch{};
   /// If there are rows, they are restored, and there is no snapshot.
   exchange::RowSource rows{};
+  /// The Raft term in which the member starts. 1 is what etcdutl writes. A higher term also changes the cluster ID (see
+  /// config::restored_cluster_id), so all members need the same term.
+  std::uint64_t term = 1;
 };
 
 /// What was restored.

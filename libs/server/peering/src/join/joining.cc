@@ -8,6 +8,7 @@
 
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/config/identity.h>
+#include <etcdpp/config/restored_cluster_id.h>
 #include <etcdpp/config/source_address.h>
 #include <etcdpp/datadir/old_etcd.h>
 #include <etcdpp/peering/origin_guard.h>
@@ -124,6 +125,37 @@ base::Result<> check_not_added(const config::Config& config, const RunningCluste
   return {};
 }
 
+/// With --initial-cluster-state=new, the member bootstraps a cluster, unless its peers at `urls` were restored.
+base::Result<std::optional<Joining>> ask_before_bootstrap(const config::Config& config, const config::InitialCluster& flags, Questions& questions,
+                                                          const std::vector<std::string>& urls, base::Logger& logger) {
+  ETCDPP_ASSIGN(const config::BootstrapIdentity identity, config::bootstrap_identity(flags, config.initial_cluster_token));
+  const auto self = std::ranges::find(identity.members, config.name, &config::BootstrapMember::name);
+  if (self == identity.members.end()) return std::nullopt;
+  const auto is_restored = [&](const RunningCluster& found) { return config::is_restored_cluster_id(found.id, identity.cluster_id); };
+  const auto check_is_new = [&](const RunningCluster& found) -> base::Result<> {
+    const bool of_flags = found.id == identity.cluster_id || is_restored(found);
+    for (const MemberRecord& member : found.members)
+      // A member that was replaced has another id than the flags give, but its old address.
+      if (!member.client_urls.empty() && (member.id == self->id || (of_flags && same_urls(member.peer_urls, config::url_texts(config.initial_advertise_peer_urls)))))
+        return base::Error(Errc::kCannotJoin, fmt::format("member {0:x} has already been bootstrapped. If its data directory is lost, run `etcdppctl member replace "
+                                                          "{0:x}`, and start with the settings that it shows", member.id));
+    return check_not_added(config, found, self->id);
+  };
+  // After a restored peer, the others are asked too: a wiped member of a surviving cluster must not change sides.
+  bool met_restored = false;
+  auto cluster = find_cluster(questions, urls, kFirstStartPatience, [&](const RunningCluster& found) {
+    met_restored = met_restored || is_restored(found);
+    return !met_restored || !check_is_new(found);
+  });
+  if (!cluster) return std::nullopt;
+  ETCDPP_TRY(check_is_new(*cluster));
+  if (cluster->id != identity.cluster_id && !is_restored(*cluster)) return std::nullopt;
+  ETCDPP_TRY(check_first_versions(questions, *cluster, self->id));
+  // With an empty log, this member can take the database also from a leader that needs it for its majority.
+  if (is_restored(*cluster) || was_just_restored(questions, *cluster)) return join_as(self->id, *std::move(cluster), logger);
+  return std::nullopt;
+}
+
 }  // namespace
 
 base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, std::shared_ptr<net::Tls> tls, const base::Clock& clock, base::Logger& logger) {
@@ -138,25 +170,16 @@ base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, s
   std::ranges::sort(urls);
   if (urls.empty() && !joins) return std::nullopt;
   Questions questions(clock, std::move(tls), config::peer_source_address(config));
-  auto cluster = find_cluster(questions, urls, joins ? kJoinPatience : kFirstStartPatience,
-                              [&](const RunningCluster& found) { return !joins || find_self(config, flags, found, config::address_of).has_value(); });
-  if (!joins) {
-    if (!cluster) return std::nullopt;
-    ETCDPP_ASSIGN(const config::BootstrapIdentity identity, config::bootstrap_identity(flags, config.initial_cluster_token));
-    const auto self = std::ranges::find(identity.members, config.name, &config::BootstrapMember::name);
-    for (const MemberRecord& member : cluster->members)
-      // A member that was replaced has another id than the flags give, but its old address.
-      if (self != identity.members.end() && !member.client_urls.empty() &&
-          (member.id == self->id || (cluster->id == identity.cluster_id && same_urls(member.peer_urls, config::url_texts(config.initial_advertise_peer_urls)))))
-        return base::Error(Errc::kCannotJoin, fmt::format("member {0:x} has already been bootstrapped. If its data directory is lost, run `etcdppctl member replace "
-                                                          "{0:x}`, and start with the settings that it shows", member.id));
-    if (self != identity.members.end()) ETCDPP_TRY(check_not_added(config, *cluster, self->id));
-    if (cluster->id != identity.cluster_id || self == identity.members.end()) return std::nullopt;
-    ETCDPP_TRY(check_first_versions(questions, *cluster, self->id));
-    // With an empty log, this member can take the database also from a leader that needs it for its majority.
-    if (was_just_restored(questions, *cluster)) return join_as(self->id, *std::move(cluster), logger);
-    return std::nullopt;
-  }
+  if (!joins) return ask_before_bootstrap(config, flags, questions, urls, logger);
+  // A restored cluster and the survivors of the old one can list the same URLs. Prefer the one that has added this member.
+  std::optional<RunningCluster> matching;
+  auto cluster = find_cluster(questions, urls, kJoinPatience, [&](const RunningCluster& found) {
+    const auto listed = find_self(config, flags, found, config::address_of);
+    const bool added = listed && listed->name.empty();
+    if (added || (listed && !matching)) matching = found;
+    return added;
+  });
+  if (matching) cluster = std::move(matching);
   if (!cluster)
     return base::Error(Errc::kCannotJoin, fmt::format("cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs ({}); start "
                                                       "the cluster first, or correct --initial-cluster. If the cluster has never run, start with --initial-cluster-state=new",

@@ -11,6 +11,7 @@
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/guarded.h>
 #include <etcdpp/config/identity.h>
+#include <etcdpp/config/restored_cluster_id.h>
 #include <etcdpp/config/source_address.h>
 #include <etcdpp/member_tls/ports.h>
 #include <etcdpp/net/listener.h>
@@ -111,6 +112,11 @@ class NewId {
     return {};
   }
 
+  bool is_founder_of(const RunningCluster& cluster) const {
+    return founded_cluster_ &&
+           (cluster.id == *founded_cluster_ || config::is_restored_cluster_id(cluster.id, *founded_cluster_));
+  }
+
   bool has_own_urls(const MemberRecord& member) const {
     if (!request_.peer_urls.empty()) return std::ranges::is_permutation(member.peer_urls, request_.peer_urls);
     return same_urls(member.peer_urls, config::url_texts(config_.initial_advertise_peer_urls));
@@ -136,7 +142,7 @@ class NewId {
     const auto is_own = [this](const RunningCluster& cluster) {
       if (request_.old_id != raft::kNone) return cluster.id == request_.cluster_id;
       // With another token, the operator wants a new cluster.
-      return cluster.id == founded_cluster_.value_or(cluster.id) && former_self_in(cluster) != nullptr;
+      return (!founded_cluster_ || is_founder_of(cluster)) && former_self_in(cluster) != nullptr;
     };
     // The leader's list comes first, because that of a member which is cut off may be old.
     std::vector<std::string> urls = leader_urls_;
@@ -151,7 +157,7 @@ class NewId {
       const ReplacementRequest renewed{.cluster_id = cluster.id,
                                        .old_id = self->id,
                                        .peer_urls = self->peer_urls,
-                                       .votes = request_.votes || !self->is_learner || founded_cluster_ == cluster.id};
+                                       .votes = request_.votes || !self->is_learner || is_founder_of(cluster)};
       if (std::exchange(request_, renewed) != renewed) {
         logger_.warn("this member has run before, and its data are lost; it asks the leader for a new id",
                      {{"old-member-id", base::hex(request_.old_id)}, {"data-dir", config_.effective_data_dir()}});

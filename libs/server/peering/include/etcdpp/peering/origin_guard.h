@@ -19,6 +19,7 @@ enum class PeerStore {
   kUnknown,  ///< it has not answered, or belongs to another cluster
   kEmpty,    ///< it has neither keys nor a version of the cluster, which the first leader decides
   kUsed,
+  kRestored,  ///< it has the same flags, but `etcdppctl restore` has given it a new cluster ID
 };
 
 using AskPeer = std::function<void(net::OutgoingRequest, Done<PeerAnswer>)>;
