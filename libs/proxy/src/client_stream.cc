@@ -24,7 +24,7 @@ constexpr std::size_t kResponseHead = 128;
 
 ClientStream::ClientStream(net::GrpcCall& call, std::shared_ptr<UpstreamStream> upstream_stream)
     : call_(call), upstream_stream_(std::move(upstream_stream)) {
-  call_.set_on_writable(kAhead / 4, [this] { go_on(); });
+  call_.set_on_writable(kMaxUnsentBytes / 4, [this] { proceed(); });
 }
 
 ClientStream::~ClientStream() {
@@ -102,17 +102,17 @@ void ClientStream::leave_shared_upstream_stream() {
   upstream_stream_->attach(*creating_);
 }
 
-void ClientStream::go_on_soon() {
+void ClientStream::proceed_soon() {
   // The object lives as long as its call is not done.
   call_.executor().post([call = call_.ref(), this] {
-    if (!call->done()) go_on();
+    if (!call->done()) proceed();
   });
 }
 
-void ClientStream::go_on() {
+void ClientStream::proceed() {
   if (evicted_) leave_shared_upstream_stream();
-  if (!crowded()) upstream_stream_->resume();
-  if (!crowded() && !detached_.empty()) {
+  if (!congested()) upstream_stream_->resume();
+  if (!congested() && !detached_.empty()) {
     // In this order, watchers that have stopped at the same event get the same feed.
     std::vector<Watcher*> resuming;
     for (const std::int64_t id : std::exchange(detached_, {})) resuming.push_back(watchers_.at(id).get());
@@ -131,7 +131,7 @@ void ClientStream::send(pb::WatchResponse response, std::int64_t id) {
 
 void ClientStream::on_created(Watcher& watcher, pb::WatchResponse response) {
   std::unique_ptr<Watcher> owned = std::move(creating_);
-  go_on_soon();
+  proceed_soon();
   if (!response.canceled() && watcher.id != 0 && watchers_.contains(watcher.id)) {
     response.set_canceled(true);
     response.set_cancel_reason("mvcc: duplicate watch ID provided on the WatchStream");
@@ -173,12 +173,12 @@ void ClientStream::on_ended(Watcher& watcher, const pb::WatchResponse& response)
 }
 
 void ClientStream::on_detached(Watcher& watcher) {
-  if (detached_.empty() && !crowded()) go_on_soon();
+  if (detached_.empty() && !congested()) proceed_soon();
   detached_.insert(watcher.id);
 }
 
 void ClientStream::on_evicted() {
-  if (!std::exchange(evicted_, true)) go_on_soon();
+  if (!std::exchange(evicted_, true)) proceed_soon();
 }
 
 bool ClientStream::on_progress(const pb::ResponseHeader& header) {

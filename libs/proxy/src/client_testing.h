@@ -132,7 +132,7 @@ class CheckingClient final : public net::GrpcCall {
   void finish(net::StatusCode code, std::string_view message) override {
     if (!status) status = net::Status{code, std::string(message)};
   }
-  std::size_t pending_send_bytes() const override { return slow_ ? 2 * ClientStream::kAhead : 0; }
+  std::size_t pending_send_bytes() const override { return slow_ ? 2 * ClientStream::kMaxUnsentBytes : 0; }
   void set_on_writable(std::size_t, std::move_only_function<void()> callback) override {
     on_writable_ = std::move(callback);
   }

@@ -18,7 +18,7 @@ namespace etcdpp::proxy {
 /// The events of one WatchResponse, encoded once for all watchers that get them. Pure.
 class EventBatch {
  public:
-  /// Takes the events out of `response`, which must have some, and the namespace off their keys.
+  /// Moves the events out of `response`, which must have some, and strips the namespace from their keys.
   EventBatch(etcdserverpb::WatchResponse& response, const KeyNamespace& keys);
 
   std::size_t size() const { return revisions_.size(); }
@@ -26,7 +26,7 @@ class EventBatch {
   std::int64_t last_revision() const { return revisions_.back(); }
   /// The first event that is not older than `revision`, or size().
   std::size_t first_from(std::int64_t revision) const;
-  /// Where a fragment ends that begins with the event `first`, and has less than `room` bytes or only one event.
+  /// The end of the fragment that starts at event `first`. It is smaller than `room` bytes, or has only one event.
   std::size_t fragment_end(std::size_t first, std::size_t room) const;
   /// These events as fields of a WatchResponse.
   net::SharedPiece fields(std::size_t first, std::size_t end) const;

@@ -23,11 +23,11 @@ class KeyNamespace {
   Rewrites rewrites_of(std::string_view path) const;
 
   const std::string& prefix() const { return prefix_; }
-  /// An empty key stays empty, so that the member refuses it.
+  /// Adds the prefix. An empty key stays empty, so that the member rejects it.
   void enter(std::string& key) const;
-  /// A range without an end then ends where the namespace does.
+  /// Adds the prefix to a range. An open-ended range is limited to the end of the namespace.
   void enter(std::string& key, std::string& range_end) const;
-  /// Returns false if the key is not in the namespace.
+  /// Strips the prefix. Returns false if the key is not in the namespace.
   bool leave(std::string& key) const;
 
  private:

@@ -116,7 +116,7 @@ class MemberMetrics final : private net::HttpClientHandler {
 
 }  // namespace
 
-void add_pages(net::HttpServer& http, Upstream& upstream, net::HttpClient& client) {
+void add_http_endpoints(net::HttpServer& http, Upstream& upstream, net::HttpClient& client) {
   const auto add = [&http](std::string path, net::HttpHandler handler) {
     http.handle(std::move(path), [get = std::move(handler)](net::HttpExchangePtr exchange) {
       if (exchange->request().method == "GET") return get(std::move(exchange));

@@ -7,9 +7,8 @@
 
 namespace etcdpp::proxy {
 
-/// Registers the pages that ask a member. /health reads a key. /proxy/health also creates a watcher. A member that
-/// refuses them for lack of a token counts as healthy. /metrics is the page of a member, which is passed on as it
-/// comes.
-void add_pages(net::HttpServer& http, Upstream& upstream, net::HttpClient& client);
+/// Registers the HTTP endpoints. /health reads a key from a member, and /proxy/health also creates a watcher. A member
+/// that rejects these requests for lack of a token counts as healthy. /metrics relays a member's metrics.
+void add_http_endpoints(net::HttpServer& http, Upstream& upstream, net::HttpClient& client);
 
 }  // namespace etcdpp::proxy

@@ -21,7 +21,7 @@ struct Proxy::Parts {
         http(thread, upstream.options.client.tls),
         watches(thread, upstream.keys, upstream.options,
                 [this](const net::HttpHeaders& authority, net::GrpcClientHandler& handler) {
-                  return upstream.client.start({std::string(kWatchPath), authority, {}, kLargestWatchResponse},
+                  return upstream.client.start({std::string(kWatchPath), authority, {}, kMaxWatchResponseBytes},
                                                handler);
                 }) {}
 
@@ -52,7 +52,7 @@ void Proxy::add_to(net::GrpcServer& grpc) {
 }
 
 void Proxy::add_to(net::HttpServer& http) {
-  add_pages(http, parts_->upstream, parts_->http);
+  add_http_endpoints(http, parts_->upstream, parts_->http);
 }
 
 SharingStats Proxy::stats() const {

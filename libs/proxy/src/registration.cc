@@ -50,10 +50,10 @@ std::string records_prefix(const Upstream& upstream) {
 }
 
 Registration::Registration(Upstream& upstream) : upstream_(upstream) {
-  go_on_after({});
+  proceed_after({});
 }
 
-void Registration::go_on_after(base::Duration pause) {
+void Registration::proceed_after(base::Duration pause) {
   renewal_.reset();
   upstream_.thread.arm(*this, upstream_.thread.now() + pause);
 }
@@ -77,7 +77,7 @@ void Registration::grant() {
                                           if (!response) return fail(response.error());
                                           lease_ = response->id();
                                           registered_ = false;
-                                          go_on_after({});
+                                          proceed_after({});
                                         });
 }
 
@@ -95,7 +95,7 @@ void Registration::put() {
                                    upstream_.logger.info(
                                        "registered session with lease",
                                        {{"addr", options.advertise_url}, {"lease-ttl", options.resolver_ttl_seconds}});
-                                   go_on_after({});
+                                   proceed_after({});
                                  });
 }
 
@@ -107,7 +107,7 @@ void Registration::on_answer(std::string message) {
     return fail({net::StatusCode::kNotFound, "the lease has expired"});
   }
   failure_.clear();
-  go_on_after(std::chrono::milliseconds(response.ttl() * 1000 / 3));
+  proceed_after(std::chrono::milliseconds(response.ttl() * 1000 / 3));
 }
 
 void Registration::fail(const net::Status& status) {
@@ -115,7 +115,7 @@ void Registration::fail(const net::Status& status) {
     upstream_.logger.warn("failed to register the proxy; trying again",
                           {{"resolver-prefix", upstream_.options.resolver_prefix}, {"error", status.message}});
   }
-  go_on_after(kRegistrationPause);
+  proceed_after(kRegistrationPause);
 }
 
 void Registration::withdraw(std::move_only_function<void()> done) {

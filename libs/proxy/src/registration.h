@@ -24,11 +24,11 @@ struct ProxyRecord {
 /// What the keys of all registered proxies begin with.
 std::string records_prefix(const Upstream& upstream);
 
-/// Keeps the record of this proxy in the cluster, attached to a lease. After any failure, it goes on a second later.
+/// Keeps the record of this proxy in the cluster, attached to a lease. After any failure, it retries a second later.
 class Registration final : private net::Timer, private net::GrpcClientHandler {
  public:
   explicit Registration(Upstream& upstream);
-  /// Revokes the lease, and registers no more.
+  /// Revokes the lease, and stops registering.
   void withdraw(std::move_only_function<void()> done);
 
  private:
@@ -38,13 +38,13 @@ class Registration final : private net::Timer, private net::GrpcClientHandler {
   void on_answer(std::string message) override;
   void on_end(const net::Status& status) override { fail(status); }
   void fail(const net::Status& status);
-  void go_on_after(base::Duration pause);
+  void proceed_after(base::Duration pause);
 
   Upstream& upstream_;
   std::int64_t lease_ = 0;
   bool registered_ = false;  // with this lease
   bool withdrawn_ = false;
-  std::string failure_;  // the last one in the log
+  std::string failure_;  // the last failure that was logged
   std::unique_ptr<net::GrpcClientCall> renewal_;
 };
 

@@ -13,7 +13,7 @@ SharedWatches::SharedWatches(net::IoThread& thread, const KeyNamespace& keys, co
                // A member adds 512 KiB to its --max-request-bytes. Clients ask for fragments because of their own
                // limit, so these never grow beyond a member's default.
                .fragment_bytes = std::min(options.max_send_bytes, Options().max_send_bytes) + 512 * 1024,
-               .asks_for_fragments = options.client.max_receive_message < kLargestWatchResponse,
+               .asks_for_fragments = options.client.max_receive_message < kMaxWatchResponseBytes,
                .open = std::move(open)} {}
 
 std::shared_ptr<UpstreamStream> SharedWatches::upstream_stream_for(const net::HttpHeaders& authority) {

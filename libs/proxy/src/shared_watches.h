@@ -8,8 +8,8 @@
 
 namespace etcdpp::proxy {
 
-/// The limit of gRPC. No lower one holds for a member's Watch stream, where it would end watchers for good.
-inline constexpr std::size_t kLargestWatchResponse = 0x7fffffff;
+/// gRPC's max message size. With a lower limit, one large response would fail a watcher on every retry.
+inline constexpr std::size_t kMaxWatchResponseBytes = 0x7fffffff;
 
 /// The upstream streams of the proxy. Each lives as long as a client uses it.
 class SharedWatches {

@@ -61,7 +61,7 @@ class Upstream {
   std::list<std::unique_ptr<net::GrpcClientCall>> asked_;
 };
 
-/// The metadata of a call that decides what a member allows and answers: the token, and the demand for a leader.
+/// The metadata of a call that decides what a member allows and answers: the token, and the require-leader flag.
 net::HttpHeaders authority_of(const net::GrpcCall& call);
 
 /// The status for a request that is larger than `most`, or OK.

@@ -201,7 +201,7 @@ void UpstreamStream::on_events(Feed& feed, pb::WatchResponse& response) {
   // This is decided first, so that a client with many watchers of this feed does not crowd itself.
   for (Watcher* watcher : watchers_of(feed)) {
     const std::size_t first = batch.first_from(watcher->next_revision);
-    if (first == batch.size() || !is_shared() || !watcher->subscriber.crowded()) continue;
+    if (first == batch.size() || !is_shared() || !watcher->subscriber.congested()) continue;
     watcher->next_revision = batch.revision(first);
     detach(*watcher);
   }
@@ -213,7 +213,7 @@ void UpstreamStream::on_events(Feed& feed, pb::WatchResponse& response) {
     watcher->subscriber.on_events(*watcher, response.header(), batch, first);
     delivered += batch.size() - first;
   }
-  if (!is_shared() && delivered > 0 && (*feed.watchers.begin())->subscriber.crowded()) {
+  if (!is_shared() && delivered > 0 && (*feed.watchers.begin())->subscriber.congested()) {
     paused_ = true;
     stream_->pause_reading(true);
   }
@@ -227,7 +227,7 @@ void UpstreamStream::on_notice(Feed& feed, const pb::WatchResponse& response) {
   feed.next_revision = std::max(feed.next_revision, revision + 1);
   for (const Watcher* watcher : feed.watchers) {
     const bool begun = watcher->start_revision <= revision && watcher->next_revision <= revision + 1;
-    if (begun && watcher->progress_notify && !watcher->subscriber.crowded()) {
+    if (begun && watcher->progress_notify && !watcher->subscriber.congested()) {
       watcher->subscriber.on_notice(*watcher, response);
     }
   }

@@ -18,7 +18,8 @@
 
 namespace etcdpp::proxy {
 
-/// A watcher of the proxy at the member, and the watchers of clients that it serves.
+/// A feed is one watcher that the proxy has created on the member. It serves one or more client watchers with the same
+/// subject, which means the same key range and filters.
 struct Feed {
   std::int64_t id = 0;
   std::string subject{};
@@ -29,14 +30,14 @@ struct Feed {
   std::int64_t created_at = 0;
   /// All events from this revision on are still to come.
   std::int64_t next_revision = 0;
-  /// The number of requests for progress that were sent before it. Their answers say nothing about this feed.
+  /// The number of progress requests sent before this feed was created. Their responses do not cover it.
   std::uint64_t earlier_requests = 0;
-  /// The id of a feed that begins in the future, which this one shall replace.
+  /// The id of a feed with a future start revision that this one replaces, or 0.
   std::int64_t replaces = 0;
   WholeRevisions fragments{};
 };
 
-/// What all upstream streams use.
+/// The settings and statistics that all upstream streams share.
 struct UpstreamStreamContext {
   using Open = std::function<std::unique_ptr<net::GrpcClientCall>(const net::HttpHeaders&, net::GrpcClientHandler&)>;
 
@@ -56,18 +57,15 @@ struct UpstreamStreamContext {
 /// One Watch stream to a member. A shared upstream stream serves all clients without a token, and a private one serves
 /// one client.
 ///
-/// - Each new watcher gets a feed of its own. So the member checks every request with the present permissions.
+/// - Each new watcher first gets its own feed, so the member checks every request against the current permissions.
 /// - A feed is merged into another one with the same subject, if that one is up to date and has passed no revision that
 ///   the first still has to deliver. Each watcher knows its next revision, so none gets an event twice.
-/// - When the stream breaks, the watchers continue from there, out of the member's history. The upstream stream polls
-/// the
-///   member's progress, so that those of quiet keys need no history that has been compacted since their last event.
-/// - A shared upstream stream is never paused. If a client is too slow, its watchers are detached at the first event
-/// that they
-///   cannot take, and continue later. A private upstream stream is paused instead: the member would judge a new feed,
-///   and the client's token may have expired by then.
-/// - A member answers no request for progress while a watcher of the stream begins in the future. So such a feed is
-///   replaced by one that begins now.
+/// - When the stream breaks, each watcher resumes at its next revision. Periodic progress requests keep that revision
+///   recent, so that a watcher of rarely changed keys does not resume at a compacted revision.
+/// - A shared stream is never paused. The watchers of a slow client are detached, and resume later. A private stream is
+///   paused instead, because resuming would need a new permission check, and the token may have expired by then.
+/// - A member ignores progress requests while any watcher of the stream has a future start revision. Such a feed is
+///   therefore replaced by one that starts at the current revision.
 class UpstreamStream final : private net::GrpcClientHandler, private net::Timer {
  public:
   enum class Kind { kShared, kPrivate };
@@ -80,7 +78,7 @@ class UpstreamStream final : private net::GrpcClientHandler, private net::Timer 
   void attach(Watcher& watcher);
   /// Call this before a watcher is destroyed, or attached to another upstream stream.
   void remove(Watcher& watcher);
-  /// Call this when a client is no longer crowded.
+  /// Call this when a client is no longer congested.
   void resume();
   /// An empty upstream stream for a client that leaves this one.
   std::shared_ptr<UpstreamStream> make_private() const;
@@ -100,13 +98,13 @@ class UpstreamStream final : private net::GrpcClientHandler, private net::Timer 
   std::size_t pending_bytes() const { return stream_ ? stream_->pending_bytes() : 0; }
 
  private:
-  struct ProgressWish {
+  struct PendingProgress {
     std::uint64_t earlier_requests;
     base::Instant given_up_at;
   };
-  /// What the member's answers about progress are worth. Older versions of etcd answer at once, also while events are
-  /// still to come. Only they answer on a stream without watchers, so each stream begins with such a request.
-  enum class Progress { kUnknown, kExact, kHasty };
+  /// Whether the member's progress responses can be trusted. Older versions of etcd respond at once, even while events
+  /// are pending. Only they respond on a stream without watchers, so each stream begins with such a request.
+  enum class Progress { kUnknown, kExact, kPremature };
   struct PollTimer final : net::Timer {
     explicit PollTimer(UpstreamStream& owner) : upstream_stream(owner) {}
     void on_timer() override { upstream_stream.poll(); }
@@ -150,7 +148,7 @@ class UpstreamStream final : private net::GrpcClientHandler, private net::Timer 
   bool broken_ = false;                          // the timer opens the stream again
   etcdserverpb::ResponseHeader header_;
   bool paused_ = false;
-  std::deque<std::string> unread_;  // what the window of the paused stream has still let through
+  std::deque<std::string> unread_;  // messages that arrived after the stream was paused
 
   std::int64_t last_id_ = 0;
   std::map<std::int64_t, Feed> feeds_;
@@ -161,7 +159,7 @@ class UpstreamStream final : private net::GrpcClientHandler, private net::Timer 
   Progress progress_ = Progress::kUnknown;
   PollTimer poll_timer_{*this};
   // A member may drop a request for progress, and an answer does not say to which request it belongs.
-  std::unordered_map<Subscriber*, ProgressWish> progress_wanted_;
+  std::unordered_map<Subscriber*, PendingProgress> progress_wanted_;
   std::uint64_t progress_requests_ = 0;
   std::uint64_t progress_settled_ = 0;  // the next answer belongs to a later request than this one
 };

@@ -41,7 +41,7 @@ void UpstreamStream::count_progress_request() {
 }
 
 void UpstreamStream::on_first_answer(bool about_progress) {
-  progress_ = about_progress ? Progress::kHasty : Progress::kExact;
+  progress_ = about_progress ? Progress::kPremature : Progress::kExact;
   if (!armed()) ask_for_progress();
   poll_later();
 }
@@ -91,7 +91,7 @@ bool UpstreamStream::advance_feeds(std::int64_t revision) {
 
 bool UpstreamStream::has_reached(const Watcher& watcher, std::int64_t revision) const {
   if (watcher.feed == nullptr) return false;
-  if (progress_ == Progress::kHasty) return true;
+  if (progress_ == Progress::kPremature) return true;
   return std::max(watcher.next_revision, watcher.feed->next_revision) == revision + 1;
 }
 

@@ -17,7 +17,7 @@ namespace {
 struct UpstreamStreamWorld {
   explicit UpstreamStreamWorld(std::uint64_t seed, bool fragments = false)
       : random(seed),
-        watches(thread, keys, {.client = {.max_receive_message = fragments ? 1000 : kLargestWatchResponse}},
+        watches(thread, keys, {.client = {.max_receive_message = fragments ? 1000 : kMaxWatchResponseBytes}},
                 [this](const net::HttpHeaders&, net::GrpcClientHandler& handler) {
                   return std::make_unique<ModelStream>(member, handler);
                 }) {}

@@ -33,8 +33,8 @@ struct Watcher {
   Feed* feed = nullptr;
 };
 
-/// The stream of a client, as an UpstreamStream sees it. Unless it says so, a function must not call the upstream
-/// stream.
+/// The callbacks through which an UpstreamStream reaches a client. A callback must not call back into the
+/// UpstreamStream unless its comment allows it.
 class Subscriber {
  public:
   /// The member's answer to the creation. It may call UpstreamStream::remove(), and must do so if the answer is a
@@ -47,8 +47,8 @@ class Subscriber {
   virtual void on_notice(const Watcher& watcher, const etcdserverpb::WatchResponse& response) = 0;
   /// The member has ended the watcher. It must call UpstreamStream::remove().
   virtual void on_ended(Watcher& watcher, const etcdserverpb::WatchResponse& response) = 0;
-  /// Whether the client has so much to read that it takes no events now.
-  virtual bool crowded() const = 0;
+  /// Whether so many bytes are queued for the client that it must not get more events now.
+  virtual bool congested() const = 0;
   /// The watcher gets nothing until UpstreamStream::attach() is called.
   virtual void on_detached(Watcher& watcher) = 0;
   /// The shared stream has failed because of one client. The subscriber must go on with UpstreamStream::make_private().

@@ -10,8 +10,8 @@ namespace etcdpp::proxy {
 /// continue only at the beginning of a revision. Pure. Limit: it holds the events of one revision.
 class WholeRevisions {
  public:
-  /// Puts the held events before those of `response`. If that is a fragment, its last revision is held in turn, so that
-  /// it may have no events left.
+  /// Prepends the buffered events to `response`. If `response` is a fragment, the events of its last revision move into
+  /// the buffer, which may leave it empty.
   void regroup(etcdserverpb::WatchResponse& response);
 
  private:

@@ -10,11 +10,11 @@ namespace etcdpp::ctl {
 /// The time on which most clocks agree, that of this machine included.
 struct AgreedTime {
   std::int64_t now_seconds = 0;  ///< since 1970
-  /// By how many seconds the clocks of the other members are ahead of it.
+  /// The members whose clocks disagree, by id, with the number of seconds by which they are ahead.
   std::map<std::uint64_t, double> odd{};
 };
 
-/// It uses what the members have measured among themselves, or else the dates of their pages.
+/// Uses the clock differences that the members have measured, or else the timestamps of their /metrics responses.
 AgreedTime agreed_time(const ClusterReport& report);
 
 }  // namespace etcdpp::ctl

@@ -9,11 +9,11 @@ namespace etcdpp::ctl {
 
 /// What is wrong with a cluster, in the order of kFindingIds. `status`, `top` and `ui` show this.
 ///
-/// It is pure: the same answers give the same findings. A finding says only what the answers show. A command that
-/// destroys something is offered only if they show that it is needed, and follows one that saves or shows what goes.
+/// The function does no I/O, and a finding states only what the report proves. A destructive command is suggested only
+/// if it is necessary, and always after one that saves or previews what would be lost.
 std::vector<Finding> findings_of(const ClusterReport& report);
 
-/// What an examination has not checked, and why, in whole sentences.
+/// Informational sentences: which checks were skipped and why, recent repairs, and the state of the archive.
 std::vector<std::string> notes_of(const ClusterReport& report);
 
 }  // namespace etcdpp::ctl

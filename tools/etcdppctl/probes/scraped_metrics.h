@@ -25,25 +25,25 @@ struct CertificateFile {
 struct PeerFacts {
   bool member = false;  ///< it is in the cluster now
   bool active = false;  ///< messages pass between the two
-  /// Only members that explain themselves tell the rest.
+  /// The remaining fields are set only with ScrapedMetrics::has_diagnostics.
   std::optional<double> silence_seconds{};
   Obstacle obstacle = Obstacle::kNone;  ///< why the other one cannot be dialled
   std::string reason{};                 ///< the same, as the member calls it
   std::optional<double> clock_ahead_seconds{};
 };
 
-/// What the page /metrics of a member tells `status`. The page needs neither a login nor a majority. What a member of
-/// etcd or of an earlier release does not tell keeps its default.
+/// The metrics of a member that `status` uses. Reading /metrics needs neither a login nor a quorum. A field keeps its
+/// default if etcd or an earlier release does not export the metric.
 struct ScrapedMetrics {
-  std::string program{};  ///< "etcdpp", "etcd", or empty if the page is neither's
-  std::uint64_t id = 0;   ///< 0 if there is no page of a member
-  /// It tells why it does not serve, which peers it hears, and why not.
+  std::string program{};  ///< "etcdpp", "etcd", or empty for any other program
+  std::uint64_t id = 0;   ///< 0 if no metrics of a member were read
+  /// The member exports whether it serves, when it last heard from each peer, and why a peer is unreachable.
   bool has_diagnostics = false;
 
   bool has_leader = false;
   bool leads = false;
   bool learner = false;
-  bool starting = false;  ///< it has not reached a majority since its start
+  bool starting = false;  ///< it has not reached a quorum since its start
   bool diverged = false;
   bool installs_snapshot = false;
   std::int64_t compact_revision = 0;
@@ -63,7 +63,7 @@ struct ScrapedMetrics {
 
   std::int64_t quota_bytes = 0;
   bool disk_full = false;
-  bool refuses_puts = false;                      ///< because no majority has room
+  bool refuses_puts = false;                      ///< because no quorum has disk space
   std::optional<std::int64_t> disk_free_bytes{};  ///< where the database is
   std::optional<std::int64_t> disk_size_bytes{};
   std::int64_t commit_overdue_seconds = 0;
@@ -77,7 +77,7 @@ struct ScrapedMetrics {
   bool hears(std::uint64_t other) const;
 };
 
-/// A member that is heard although its port is closed has shown this within so many seconds.
+/// A peer whose port refuses connections counts as running only if it sent a message within this many seconds.
 inline constexpr int kFreshSignSeconds = 1;
 
 /// Reads Prometheus' text format. Lines that it does not understand do not count.

@@ -23,18 +23,19 @@ struct Options {
   base::Duration auto_sync_interval{};
   /// A larger request is refused.
   std::size_t max_send_bytes = 1572864;
-  /// What is put before every key of a request, and removed from every key of an answer.
+  /// A prefix that is added to every key of a request, and removed from every key of a response.
   std::string key_namespace{};
 
   /// Unless this is empty, MemberList answers with proxies instead of members, so that clients stay with them.
   std::string advertise_url{};
   std::string host_name{};
-  /// Unless this is empty, the proxy keeps a key below it, with a lease, and MemberList answers with all such keys.
+  /// If set, the proxy registers itself with a leased key under this prefix, and MemberList returns all proxies that
+  /// are registered there.
   std::string resolver_prefix{};
   std::int64_t resolver_ttl_seconds = 0;
 };
 
-/// What the sharing of watches saves.
+/// Statistics of watch coalescing.
 struct SharingStats {
   std::uint64_t watchers = 0;           ///< of clients
   std::uint64_t upstream_watchers = 0;  ///< of the proxy, at members
@@ -43,11 +44,12 @@ struct SharingStats {
 
 /// etcd's gRPC proxy, which is `etcdppd grpc-proxy`. It serves all services of etcd by calling members.
 ///
-/// Each call goes to a member with the token of its client, and nothing is cached. So the cluster judges every request,
-/// and an answer is as fresh as the member's. Only watchers share anything; see libs/proxy/src/upstream_stream.h.
+/// Each call is forwarded with its client's token, and nothing is cached. The cluster therefore authorizes every
+/// request, and a response is as fresh as the member's. Only watches are coalesced; see
+/// libs/proxy/src/upstream_stream.h.
 ///
-/// Threads: `thread`, which must be the only one of the listeners. Construct and destroy the proxy while that thread is
-/// not running, and stop the listeners before.
+/// Threads: everything runs in `thread`, and the listeners must use no other. Construct and destroy the proxy while
+/// that thread is not running, and stop the listeners first.
 class Proxy {
  public:
   Proxy(net::IoThread& thread, Options options);
@@ -58,7 +60,7 @@ class Proxy {
   void add_to(net::HttpServer& http);
 
   SharingStats stats() const;
-  /// Removes the key below the resolver's prefix. `done` runs within about a second, also if that fails.
+  /// Deregisters the proxy from Options::resolver_prefix. `done` runs within about a second, even on failure.
   void withdraw(std::move_only_function<void()> done);
 
  private:

@@ -73,15 +73,16 @@ void ConcurrencyService::campaign(net::CallRef call, const Caller& caller, std::
 
 void ConcurrencyService::contend(net::CallRef call, const Caller& caller, std::string name, std::int64_t lease,
                                  std::optional<std::string> proposal) {
-  Contender::Wish asked{.name = std::move(name), .lease = lease, .proposal = std::move(proposal)};
-  with_lease(std::move(call), caller, lease,
-             [this, caller, wish = std::move(asked)](net::CallRef waiting, std::int64_t granted) mutable {
-               wish.lease = granted;
-               const std::size_t bytes = wish.name.size() + (wish.proposal ? wish.proposal->size() : 0);
-               operations_->start(
-                   std::make_shared<Contender>(*operations_, std::move(waiting), caller, *winners_, std::move(wish)),
-                   bytes);
-             });
+  Contender::Parameters asked{.name = std::move(name), .lease = lease, .proposal = std::move(proposal)};
+  with_lease(
+      std::move(call), caller, lease,
+      [this, caller, parameters = std::move(asked)](net::CallRef waiting, std::int64_t granted) mutable {
+        parameters.lease = granted;
+        const std::size_t bytes = parameters.name.size() + (parameters.proposal ? parameters.proposal->size() : 0);
+        operations_->start(
+            std::make_shared<Contender>(*operations_, std::move(waiting), caller, *winners_, std::move(parameters)),
+            bytes);
+      });
 }
 
 void ConcurrencyService::with_lease(net::CallRef call, const Caller& caller, std::int64_t lease,

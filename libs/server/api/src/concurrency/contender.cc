@@ -13,29 +13,33 @@ namespace etcdpp::server {
 
 using proto::LockQueue;
 
-Contender::Contender(Operations& operations, net::CallRef call, const Caller& caller, Winners& winners, Wish wish)
-    : Operation(operations, std::move(call), caller), winners_(winners), wish_(std::move(wish)), queue_(wish_.name) {}
+Contender::Contender(Operations& operations, net::CallRef call, const Caller& caller, Winners& winners,
+                     Parameters parameters)
+    : Operation(operations, std::move(call), caller),
+      winners_(winners),
+      parameters_(std::move(parameters)),
+      queue_(parameters_.name) {}
 
 void Contender::join() {
   const auto on_unheard = [this](const etcdserverpb::TxnResponse& answer) {
     const std::int64_t now = answer.header().revision();
-    if (answer.succeeded()) withdraw({.key = queue_.key_of(wish_.lease), .revision = now}, now);
+    if (answer.succeeded()) withdraw({.key = queue_.key_of(parameters_.lease), .revision = now}, now);
   };
   send(
-      queue_.join(wish_.lease, wish_.proposal.value_or("")), [this](const Answer& answer) { on_joined(answer); },
-      on_unheard);
+      queue_.join(parameters_.lease, parameters_.proposal.value_or("")),
+      [this](const Answer& answer) { on_joined(answer); }, on_unheard);
 }
 
 void Contender::on_joined(const Answer& answer) {
   if (!answer) return fail(answer.error());
-  const auto [own, first] = queue_.joined(wish_.lease, *answer);
+  const auto [own, first] = queue_.joined(parameters_.lease, *answer);
   place_ = {.key = own.key(), .revision = own.create_revision()};
   header_of_joining_ = answer->header();
   if (answer->succeeded()) {
     written_at_ = own.mod_revision();
     return first ? win(answer->header()) : look();
   }
-  if (!wish_.proposal || own.value() == *wish_.proposal) proposed_to_ = place_.revision;
+  if (!parameters_.proposal || own.value() == *parameters_.proposal) proposed_to_ = place_.revision;
   if (proposed_to_ != place_.revision) return propose(own.mod_revision());
   if (first && winners_.contains(place_.revision)) return win(answer->header());
   claim(own.mod_revision());
@@ -51,7 +55,7 @@ void Contender::propose(std::int64_t found_at) {
   };
   // A late write leaves nothing to withdraw. But unless each attempt is heard, the value could be written twice.
   const auto on_unheard = [](const etcdserverpb::TxnResponse&) {};
-  send(queue_.rewrite_unchanged(place_, found_at, wish_.lease, wish_.proposal), on_answer, on_unheard);
+  send(queue_.rewrite_unchanged(place_, found_at, parameters_.lease, parameters_.proposal), on_answer, on_unheard);
 }
 
 void Contender::claim(std::int64_t found_at) {
@@ -64,7 +68,7 @@ void Contender::claim(std::int64_t found_at) {
   const auto on_unheard = [this, place = place_](const etcdserverpb::TxnResponse& answer) {
     if (answer.succeeded() && LockQueue::ahead(answer)) withdraw(place, answer.header().revision());
   };
-  send(queue_.rewrite_unchanged(place_, found_at, wish_.lease, std::nullopt), on_answer, on_unheard);
+  send(queue_.rewrite_unchanged(place_, found_at, parameters_.lease, std::nullopt), on_answer, on_unheard);
 }
 
 void Contender::look() {
@@ -75,8 +79,8 @@ void Contender::look() {
 void Contender::on_looked(const Answer& answer) {
   if (!answer) return fail(answer.error());
   if (!answer->succeeded()) {
-    refuse(
-        error_of({net::StatusCode::kUnknown, wish_.proposal ? "election: not leader" : "mutex: session is expired"}));
+    refuse(error_of(
+        {net::StatusCode::kUnknown, parameters_.proposal ? "election: not leader" : "mutex: session is expired"}));
     return end();
   }
   if (const mvccpb::KeyValue* const ahead = LockQueue::ahead(*answer))
@@ -98,14 +102,14 @@ void Contender::stop_waiting() {
 
 void Contender::win(const etcdserverpb::ResponseHeader& header) {
   winners_.add(place_.revision);
-  if (wish_.proposal) {
+  if (parameters_.proposal) {
     v3electionpb::CampaignResponse response;
     *response.mutable_header() = header_of_joining_;  // as in etcd
     v3electionpb::LeaderKey& leader = *response.mutable_leader();
-    leader.set_name(wish_.name);
+    leader.set_name(parameters_.name);
     leader.set_key(place_.key);
     leader.set_rev(place_.revision);
-    leader.set_lease(wish_.lease);
+    leader.set_lease(parameters_.lease);
     reply(response.SerializeAsString());
   } else {
     v3lockpb::LockResponse response;
@@ -128,7 +132,7 @@ void Contender::leave() {
 }
 
 void Contender::withdraw(LockQueue::Place place, std::int64_t written_at) {
-  launch(std::make_shared<Withdrawal>(*this, queue_, std::move(place), written_at, wish_.proposal.value_or("")));
+  launch(std::make_shared<Withdrawal>(*this, queue_, std::move(place), written_at, parameters_.proposal.value_or("")));
 }
 
 }  // namespace etcdpp::server

@@ -13,8 +13,8 @@
 
 namespace etcdpp::server {
 
-/// Remembers some of the keys for which this member has answered that they hold their lock or lead, by the revisions
-/// that created them. Threads: any.
+/// A fixed-size cache of the keys to which this member has granted a lock or an election, identified by their create
+/// revisions. Threads: any.
 class Winners {
  public:
   void add(std::int64_t revision) { slot(revision) = revision; }
@@ -29,9 +29,9 @@ class Winners {
 
 /// A call of Lock or Campaign: it joins a proto::LockQueue, and is answered when its key is the first.
 ///
-/// A call that ends before that leaves a Withdrawal. Its client may already have asked again with the same lease, which
-/// means the same key, and at any member. Two rules keep the late deletion from taking a lock away from that second
-/// call:
+/// A call that ends before that starts a Withdrawal to delete its key. Its client may have retried with the same lease,
+/// which means the same key, and at any member. Two rules keep the late deletion from taking a lock away from that
+/// second call:
 /// 1. A call wins only if the last write of the key was its own, or if the key is among the Winners. So a call that
 ///    finds the key claims it: it writes the key again, with the value that it has.
 /// 2. A call withdraws only the key that it has created, or that it has claimed behind another one.
@@ -42,12 +42,12 @@ class Winners {
 /// 4. An existing key is written only if it is unchanged since the call has read it.
 class Contender final : public Operation {
  public:
-  struct Wish {
+  struct Parameters {
     std::string name;
     std::int64_t lease = 0;
     std::optional<std::string> proposal;  ///< only for an election
   };
-  Contender(Operations& operations, net::CallRef call, const Caller& caller, Winners& winners, Wish wish);
+  Contender(Operations& operations, net::CallRef call, const Caller& caller, Winners& winners, Parameters parameters);
 
  private:
   void begin() override { join(); }
@@ -55,7 +55,7 @@ class Contender final : public Operation {
 
   void join();
   void on_joined(const Answer& answer);
-  /// These two get the revision of the key's last write.
+  /// `found_at` is the key's mod revision.
   void propose(std::int64_t found_at);
   void claim(std::int64_t found_at);
   void look();
@@ -68,11 +68,11 @@ class Contender final : public Operation {
   void withdraw(proto::LockQueue::Place place, std::int64_t written_at);
 
   Winners& winners_;
-  const Wish wish_;
+  const Parameters parameters_;
   const proto::LockQueue queue_;
   proto::LockQueue::Place place_;
   etcdserverpb::ResponseHeader header_of_joining_;
-  std::int64_t proposed_to_ = 0;  // the revision of the place that has had the proposal as its value
+  std::int64_t proposed_to_ = 0;  // the create revision of the key to which the proposal was written
   std::int64_t written_at_ = 0;   // when this call has created or claimed the key
   LocalWatch ahead_;
   LocalWatch own_;

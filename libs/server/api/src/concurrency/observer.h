@@ -14,8 +14,7 @@ namespace etcdpp::server {
 
 /// A call of Observe: it sends the key of an election's leader, each new value of that key, and then the next leader.
 ///
-/// Limit: while the client is too far behind, the observer watches nothing. Then it goes on with the leader of that
-/// time.
+/// Limit: the watch is suspended while the client reads too slowly, and resumes with the leader of that time.
 class Observer final : public Operation {
  public:
   Observer(Operations& operations, net::CallRef call, const Caller& caller, std::string_view name,
@@ -28,7 +27,7 @@ class Observer final : public Operation {
   void read_leader();
   void await_leader(std::int64_t after);
   void follow(const etcdserverpb::ResponseHeader& header, const mvccpb::KeyValue& leader);
-  /// Returns whether the client has room for more.
+  /// Sends the leader to the client. Returns whether the send buffer can take more.
   bool tell(const etcdserverpb::ResponseHeader& header, const mvccpb::KeyValue& leader);
 
   const proto::LockQueue queue_;

@@ -41,36 +41,36 @@ void Operation::launch(const std::shared_ptr<Operation>& successor) {
   successor->begin();
 }
 
-void Operation::send(etcdserverpb::TxnRequest request, Done<etcdserverpb::TxnResponse> then, Unheard unheard) {
+void Operation::send(etcdserverpb::TxnRequest request, Done<etcdserverpb::TxnResponse> then, OnLateResponse on_late) {
   cancel();
   request_ = std::move(request);
   then_ = std::move(then);
-  unheard_ = std::move(unheard);
+  on_late_ = std::move(on_late);
   sent_at_ = thread_.now();
   attempt();
 }
 
 void Operation::attempt() {
-  origin_.patience = unheard_ ? kOperationPatience : base::Duration{};
-  if (unheard_) {
+  origin_.patience = on_late_ ? kOperationPatience : base::Duration{};
+  if (on_late_) {
     ++awaited_;
     term_of_attempt_ = operations_.member_.term;
     after_pause([this] { check_attempt(); });
   }
   operations_.client_.txn(origin_, request_, thread_,
-                          [weak = weak_from_this(), transaction = concluded_, unheard = unheard_](Answer answer) {
-                            if (const auto self = weak.lock()) self->on_answer(transaction, std::move(answer), unheard);
+                          [weak = weak_from_this(), transaction = concluded_, on_late = on_late_](Answer answer) {
+                            if (const auto self = weak.lock()) self->on_answer(transaction, std::move(answer), on_late);
                           });
 }
 
-void Operation::on_answer(std::uint64_t transaction, Answer answer, const Unheard& unheard) {
-  if (unheard) --awaited_;
+void Operation::on_answer(std::uint64_t transaction, Answer answer, const OnLateResponse& on_late) {
+  if (on_late) --awaited_;
   // The token has been accepted. It may expire while the call waits.
   if (answer) origin_.caller = origin_.caller.lasting();
   if (ended_ || transaction != concluded_) {
-    if (answer && unheard) unheard(*answer);
+    if (answer && on_late) on_late(*answer);
     if (ended_) end();
-  } else if (!answer && may_pass(answer.error()) && has_time()) {
+  } else if (!answer && is_transient(answer.error()) && has_time()) {
     after_pause([this] { attempt(); });
   } else {
     conclude(std::move(answer));
@@ -94,7 +94,7 @@ void Operation::conclude(Answer answer) {
   std::exchange(then_, nullptr)(std::move(answer));
 }
 
-bool Operation::may_pass(const base::Error& error) const {
+bool Operation::is_transient(const base::Error& error) const {
   const net::Status status = status_of(error);
   const auto is = [&status](const base::Error& other) { return status.message == status_of(other).message; };
   if (is(auth::Errc::kOldRevision)) return origin_.caller.proof() == Caller::Proof::kEarlierCall;
@@ -140,7 +140,7 @@ void Operation::end() {
 
 void Operations::start(const std::shared_ptr<Operation>& operation, std::size_t request_bytes) {
   if (operation->call_->done()) return;
-  ByteBudget::Share share = budget_.take(kBytesOfEach + kCopiesOfRequest * request_bytes);
+  ByteBudget::Share share = budget_.take(kBytesPerOperation + kCopiesOfRequest * request_bytes);
   if (!share) return operation->refuse(Errc::kTooManyRequests);
   operation->share_ = std::make_shared<ByteBudget::Share>(std::move(share));
   add(operation);

@@ -21,22 +21,23 @@ namespace etcdpp::server {
 
 class Operations;
 
-/// Ends a call of Lock or Election. As in etcd, the code is UNKNOWN whatever has failed, and only the text tells.
+/// Ends a call of Lock or Election. As in etcd, the code is UNKNOWN whatever has failed, and only the text differs.
 void refuse_as_unknown(net::GrpcCall& call, const base::Error& error);
 
-/// Work for a call that waits for keys to change, or that has left something behind. It reads, writes and watches the
-/// keys as the caller.
+/// The base class of a lock or election request that takes several steps, and of the cleanup after one. It reads,
+/// writes and watches keys with the caller's permissions.
 ///
-/// Threads: the I/O thread of the call. Ownership: Operations owns it. After end(), no callback runs but Unheard.
+/// Threads: the I/O thread of the call. Ownership: Operations owns it. After end(), only OnLateResponse callbacks run.
 class Operation : public std::enable_shared_from_this<Operation>, private net::Timer {
  public:
   Operation(Operations& operations, net::CallRef call, const Caller& caller);
 
  protected:
   using Answer = base::Result<etcdserverpb::TxnResponse>;
-  using Unheard = std::function<void(const etcdserverpb::TxnResponse&)>;
+  using OnLateResponse = std::function<void(const etcdserverpb::TxnResponse&)>;
 
-  /// An operation without a call, for the same caller and on the same memory as `parent`, which passes it to launch().
+  /// Constructs a follow-up operation that has no call. It inherits the identity and the memory budget of `parent`,
+  /// which must pass it to launch().
   struct After {
     const Operation& parent;
   };
@@ -46,12 +47,12 @@ class Operation : public std::enable_shared_from_this<Operation>, private net::T
   virtual void begin() = 0;
   virtual void on_cancelled() {}
 
-  /// Sends a transaction that may be repeated. While the cluster has no leader or no room for it, it is repeated: for
-  /// the request timeout while a client waits, and for a minute otherwise. Only one transaction may be under way.
+  /// Sends an idempotent transaction. While the cluster has no leader or is overloaded, it is retried: up to the
+  /// request timeout if a client waits, and for a minute otherwise. Only one transaction may be in flight.
   ///
-  /// An attempt that was given up may still be executed. If that happens within a minute, `unheard` gets its answer.
-  /// It also gets the answer for which end() did not wait.
-  void send(etcdserverpb::TxnRequest request, Done<etcdserverpb::TxnResponse> then, Unheard unheard = nullptr);
+  /// An abandoned attempt may still be applied. If that happens within a minute, `on_late` gets its response. It also
+  /// gets a response that arrives after end().
+  void send(etcdserverpb::TxnRequest request, Done<etcdserverpb::TxnResponse> then, OnLateResponse on_late = nullptr);
   /// `on_events` gets the responses with events. If the watch fails or is compacted, `on_lost` runs a little later.
   [[nodiscard]] LocalWatch watch(const etcdserverpb::WatchCreateRequest& request,
                                  std::move_only_function<void(const etcdserverpb::WatchResponse&)> on_events,
@@ -75,12 +76,12 @@ class Operation : public std::enable_shared_from_this<Operation>, private net::T
  private:
   friend class Operations;
   void attempt();
-  void on_answer(std::uint64_t transaction, Answer answer, const Unheard& unheard);
-  /// Repeats or gives up an attempt with Unheard, since the Proposer does not fail it for a minute.
+  void on_answer(std::uint64_t transaction, Answer answer, const OnLateResponse& on_late);
+  /// Retries or abandons an attempt that has an OnLateResponse, because the Proposer waits a full minute for those.
   void check_attempt();
   bool has_time() const;
   void conclude(Answer answer);
-  bool may_pass(const base::Error& error) const;
+  bool is_transient(const base::Error& error) const;
   void after_pause(std::move_only_function<void()> step);
   void on_timer() override;
 
@@ -91,11 +92,11 @@ class Operation : public std::enable_shared_from_this<Operation>, private net::T
   std::shared_ptr<ByteBudget::Share> share_;
   etcdserverpb::TxnRequest request_;
   Done<etcdserverpb::TxnResponse> then_;
-  Unheard unheard_;
+  OnLateResponse on_late_;
   std::uint64_t concluded_ = 0;  // the number of transactions
   base::Instant sent_at_{};
   std::uint64_t term_of_attempt_ = 0;
-  std::size_t awaited_ = 0;  // attempts with Unheard and without an answer, which keep this object
+  std::size_t awaited_ = 0;  // pending attempts with an OnLateResponse, which keep this object alive
   std::move_only_function<void()> paused_;
   bool ended_ = false;
 };
@@ -107,7 +108,7 @@ class Operations {
  public:
   /// About 16,000 calls with short names fit. One more is refused with "too many requests".
   static constexpr std::size_t kBytes = 128 << 20;
-  static constexpr std::size_t kBytesOfEach = 8 << 10;
+  static constexpr std::size_t kBytesPerOperation = 8 << 10;
 
   Operations(const LocalClient& client, const MemberState& member, base::Duration request_timeout)
       : client_(client), member_(member), request_timeout_(request_timeout) {}

@@ -27,7 +27,7 @@ class Withdrawal final : public Operation {
   void begin() override { remove(); }
   void remove();
   void on_refused(const etcdserverpb::TxnResponse& answer);
-  /// Goes through the writes that have led to `now`.
+  /// Examines the writes to the key up to its current version `now`.
   void follow_writes(const mvccpb::KeyValue& now);
 
   const proto::LockQueue queue_;
@@ -35,7 +35,7 @@ class Withdrawal final : public Operation {
   std::int64_t unclaimed_until_;  // the revision of a write, and its value
   std::string value_;
   std::optional<proto::LockQueue::Place> ahead_;
-  int rounds_left_ = 100;  // against a candidate that proclaims without a pause
+  int rounds_left_ = 100;  // bounds the retries if a candidate calls Proclaim continuously
   LocalWatch writes_;
 };
 

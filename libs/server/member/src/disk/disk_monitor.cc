@@ -9,8 +9,8 @@ namespace etcdpp::server {
 namespace {
 
 constexpr base::Duration kReportInterval = std::chrono::seconds(1);
-/// The size of the buffers is estimated from above, so their commit leaves some room. That alone must not let puts in
-/// again.
+/// The size of the write buffers is overestimated, so committing them appears to free some space. Puts are accepted
+/// again only when more than this is available.
 constexpr std::int64_t kSpaceToResume = 2 << 20;
 
 DiskSpace database_space(const LocalDiskState& files, DiskSpace before) {
@@ -91,7 +91,7 @@ DiskStatus DiskMonitor::evaluate(DiskSpace own) const {
   for (const raft::NodeId id : voters.reached)
     spaces.push_back(id == ports_.member.member_id ? own : disk_space_of(id));
   const std::size_t quorum = voters.count / 2 + 1;
-  // Without a majority, the disks are not the cause.
+  // Without a quorum, the disks are not the cause.
   if (spaces.size() < quorum) return {.own = own};
   std::ranges::sort(spaces);
   const DiskSpace of_quorum = spaces[quorum - 1];

@@ -7,10 +7,10 @@ namespace etcdpp::server {
 
 namespace {
 
-constexpr base::Duration kLookAtDisks = std::chrono::seconds(1);
-/// While something does not fit, each moment may count.
-constexpr base::Duration kLookInNeed = std::chrono::milliseconds(100);
-/// A disk with less free space is full. It then needs twice as much to count as having room.
+constexpr base::Duration kDiskCheckInterval = std::chrono::seconds(1);
+/// While a file cannot grow, clients may be waiting, so freed space must be noticed quickly.
+constexpr base::Duration kFullDiskCheckInterval = std::chrono::milliseconds(100);
+/// A disk with less free space counts as full until it has twice as much again.
 constexpr std::uint64_t kMinFreeSpace = 1U << 20;
 
 void note_free_space(std::atomic<bool>& full, std::uint64_t free) {
@@ -21,23 +21,23 @@ void note_free_space(std::atomic<bool>& full, std::uint64_t free) {
 
 base::Duration SpaceReclaimer::step(std::size_t unarchived) {
   wal::Preallocator& next_segment = ports_.log.log().preallocator();
-  const std::string log_directory = ports_.config.effective_wal_dir();
+  const std::string wal_directory = ports_.config.effective_wal_dir();
   next_segment.step();
-  const bool in_need = next_segment.lacks_space() || !ports_.database_grows();
-  if (in_need) {
+  const bool out_of_space = next_segment.lacks_space() || !ports_.database_grows();
+  if (out_of_space) {
     if (next_segment.lacks_space() && ports_.config.max_wals != 0) wal_has_priority_ = true;
-    const bool freed = give_up_segments(unarchived);
-    // An attempt that fails takes all the free space for a moment, so it is made only if there is hope.
-    if (freed || free_space(log_directory) >= next_segment.segment_size()) next_segment.try_again();
+    const bool freed = delete_old_segments(unarchived);
+    // A failed allocation briefly takes all free space, so retry only if it is likely to succeed.
+    if (freed || free_space(wal_directory) >= next_segment.segment_size()) next_segment.try_again();
   }
-  // A segment that ended early has freed a little, which its successor needs besides the room of the old one.
+  // The next segment needs all the space that the older segments free, so the database waits until they are released.
   wal_has_priority_ = next_segment.lacks_space() && ports_.config.max_wals != 0 && ports_.log.locked_segments() > 1;
-  note_free_space(wal_disk_full_, free_space(log_directory));
+  note_free_space(wal_disk_full_, free_space(wal_directory));
   note_free_space(data_disk_full_, free_space(ports_.config.effective_data_dir()));
-  return in_need ? kLookInNeed : kLookAtDisks;
+  return out_of_space ? kFullDiskCheckInterval : kDiskCheckInterval;
 }
 
-bool SpaceReclaimer::give_up_segments(std::size_t unarchived) {
+bool SpaceReclaimer::delete_old_segments(std::size_t unarchived) {
   if (ports_.config.max_wals == 0) return false;
   const std::size_t locked = ports_.log.locked_segments();
   if (locked > 1) ports_.snapshot_soon();

@@ -6,32 +6,31 @@
 
 namespace etcdpp::server {
 
-/// How much a member can still write, from the best case to the worst (docs/operations/space.md). Members tell each
-/// other these numbers.
+/// How much a member can still write, from the best case to the worst (docs/operations/space.md). The numbers are sent
+/// to peers and exported as a metric, so they must not change.
 enum class DiskSpace : std::uint8_t {
   kEnough = 0,
-  /// A disk has no free space, but the member's files have room for puts.
+  /// The file system is full, but puts still fit into space that the files have already allocated.
   kDiskFull = 1,
-  /// Only the reserve is left. It is meant for everything but puts.
+  /// Only the reserve is left: preallocated space for deletions, compactions and other requests that are not puts.
   kReserve = 2,
-  /// The member takes no more entries.
+  /// The member cannot store any more raft entries.
   kNone = 3,
 };
 
-/// What follows for one member from its own DiskSpace and from that of the others. Only the voters that it reaches
-/// count.
+/// What a member can still do, given its own disk space and that of the voters that it is connected to.
 struct alignas(4) DiskStatus {
   DiskSpace own = DiskSpace::kEnough;
-  /// A majority has more room. This member should neither lead nor get clients.
+  /// A quorum of other members has more space, so this member should neither lead nor serve clients.
   bool quorum_has_more = false;
-  /// No majority has more than its reserve.
+  /// No quorum has space for puts.
   bool refuses_puts = false;
-  /// No majority takes entries.
+  /// No quorum can store raft entries of any kind.
   bool refuses_writes = false;
 
   bool stalled() const { return own == DiskSpace::kNone; }
   bool ready() const { return !quorum_has_more && !stalled(); }
-  /// The answer to a request that could not be applied now.
+  /// The error for a request that cannot be applied in this state.
   Errc refusal() const { return refuses_writes ? Errc::kDisksFull : Errc::kDiskFull; }
   friend bool operator==(const DiskStatus&, const DiskStatus&) = default;
 };

@@ -17,29 +17,29 @@
 
 namespace etcdpp::server {
 
-/// What the files of a member say about their room.
+/// The state of this member's WAL and database.
 struct LocalDiskState {
   DiskSpace wal = DiskSpace::kEnough;
   backend::RoomLeft database{};
   bool data_disk_full = false;
-  /// Apply takes no more entries before the next commit.
+  /// The apply loop is paused until the database has committed its write buffer.
   bool apply_waits = false;
   /// This member needs the leader's database, which did not fit.
   bool snapshot_does_not_fit = false;
 };
 
-/// Decides how a member behaves when disks are full: from its files and from what the others have told, it makes the
-/// DiskStatus of MemberState. It makes no system call.
+/// Decides how a member behaves when disks are full. It computes MemberState::disk from the state of the local files
+/// and from the peers' reports. It makes no system call.
 ///
-/// A member that lacks room tells the others at once, and again each second. Members that say nothing have room, like
-/// those of etcd. So no message is sent while all is well, and nothing has to be cleared when there is room again.
+/// A member that is short of space reports that to its peers at once, and then every second. A peer that sends no
+/// report, such as a member running etcd, is assumed to have enough. A healthy cluster therefore sends no reports.
 ///
 /// Threads: update() in the task loop, everything else in any.
 class DiskMonitor {
  public:
   struct Voters {
     std::size_t count = 0;
-    /// The voters with which messages pass. This member is among them if it votes.
+    /// The connected voters, including this member if it votes.
     std::vector<raft::NodeId> reached{};
   };
   struct Ports {
@@ -49,13 +49,13 @@ class DiskMonitor {
     std::function<LocalDiskState()> files;
     std::function<Voters()> voters;
     std::function<void(DiskSpace)> report_to_peers;
-    /// Gives the leadership to a member with more room.
+    /// Transfers leadership to a member with more space.
     std::function<void()> hand_over;
     std::function<void(DiskStatus)> on_change;
   };
-  /// What another member has told counts for this long.
+  /// A peer's report expires after this time.
   static constexpr base::Duration kReportLifetime = std::chrono::seconds(5);
-  /// A better DiskSpace counts when it has lasted this long, so that a member near a limit does not waver.
+  /// An improvement takes effect only after this time, so that the status does not flap near a limit.
   static constexpr base::Duration kRecoveryDelay = std::chrono::milliseconds(500);
 
   explicit DiskMonitor(Ports ports) : ports_(std::move(ports)) {}
@@ -66,7 +66,7 @@ class DiskMonitor {
   void on_peer_report(raft::NodeId from, DiskSpace space, base::Instant now);
 
   DiskSpace disk_space_of(raft::NodeId id) const;
-  /// Says what is full, what follows, and what to do. It is empty if all is well.
+  /// Describes the problem, its consequence and the next step for an operator. Empty if there is no problem.
   std::string explanation() const;
 
  private:
