@@ -263,6 +263,7 @@ void Backend::give_up() {
 
 base::Result<> Backend::replace(Backend& old) {
   old.give_up();
+  old.database()->environment().set_superseded(true);
   const DatabasePaths from(options_), to(options_.data_dir);
   ETCDPP_TRY(install_database(*options_.env, from, to));
   options_.file = kDatabaseFile;

@@ -264,7 +264,9 @@ base::Result<bool> CommitLoop::copy_step() {
     copy_at_ = clock_.now() + copy_pause();
     return true;
   }
+  database->environment().set_superseded(true);
   if (auto renamed = copy_->rename(); !renamed) {
+    database->environment().set_superseded(false);
     end_copy(std::move(renamed.error()));
     return true;
   }

@@ -27,6 +27,8 @@ Database::Database(std::unique_ptr<Environment> environment, std::uint64_t gener
     : environment_(std::move(environment)), generation_(generation) {}
 Database::~Database() = default;
 
+bool Database::is_deleted() const { return environment_->is_deleted(); }
+
 const std::string& Database::path() const { return environment_->path(); }
 
 std::size_t Database::open_reads() const { return environment_->acquired(); }

@@ -152,6 +152,13 @@ base::Result<> Environment::open_trees(bool create) {
   return {};
 }
 
+bool Environment::is_deleted() const {
+  int file = -1;
+  struct stat info {};
+  // The flag is read last, because it is set before the rename.
+  return mdb_env_get_fd(env_, &file) == 0 && ::fstat(file, &info) == 0 && info.st_nlink == 0 && !superseded_;
+}
+
 void Environment::set_path(std::string path) {
   path_ = std::move(path);
   map_->rename(path_);

@@ -3,6 +3,7 @@
 #include <lmdb.h>
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -50,6 +51,10 @@ class Environment {
   const std::string& path() const { return path_; }
   /// The file has been renamed. Call this before other threads know the file.
   void set_path(std::string path);
+  /// Set this before another file is renamed over this one, so that the lost name does not count as a deletion.
+  void set_superseded(bool superseded) { superseded_ = superseded; }
+  /// See Database::is_deleted().
+  bool is_deleted() const;
   /// Finds the address at which the file is mapped, and registers it with the handler for faults. The file must already
   /// have rows.
   base::Result<> find_map();
@@ -95,6 +100,7 @@ class Environment {
   std::shared_ptr<void> keep_alive_;
   std::string path_;
   MDB_env* env_;
+  std::atomic<bool> superseded_{false};
   MDB_dbi key_tree_ = 0;
   MDB_dbi small_tree_ = 0;
   MDB_dbi own_tree_ = 0;

@@ -98,6 +98,11 @@ class PosixFile final : public File {
     return fail("lock");
   }
 
+  bool is_deleted() const override {
+    struct stat info {};
+    return ::fstat(fd_, &info) == 0 && info.st_nlink == 0;
+  }
+
   bool needed_by_others() override {
     struct stat info {};
     if (::fstat(fd_, &info) != 0 || info.st_nlink != 0) return true;

@@ -187,7 +187,10 @@ base::Result<> Wal::begin_segment(Preallocator::Prepared prepared) {
   next.name = segment_name({next.sequence, next.index});
   writer_->reset(*next.file, 0);
   allocated_ = 0;
-  held_.push_back(std::move(next));
+  {
+    const std::lock_guard lock(held_mutex_);
+    held_.push_back(std::move(next));
+  }
   ETCDPP_TRY(append_heads());
   ETCDPP_TRY(append_hard_state(last_state_));
   ETCDPP_TRY(flush_and_sync());
@@ -204,6 +207,7 @@ base::Result<> Wal::release_to(std::uint64_t index) {
   // A segment is needed unless the next one begins below the index.
   auto above = std::find_if(held_.begin(), held_.end(), [&](const Segment& segment) { return segment.index >= index; });
   if (above == held_.begin()) return {};
+  const std::lock_guard lock(held_mutex_);
   held_.erase(held_.begin(), above - 1);
   return {};
 }
@@ -216,8 +220,14 @@ base::Result<> Wal::close() {
   if (outcome) outcome = seal();
   poisoned_ = true;
   preallocator_.reset();
+  const std::lock_guard lock(held_mutex_);
   held_.clear();
   return outcome;
+}
+
+bool Wal::has_deleted_segment() const {
+  const std::lock_guard lock(held_mutex_);
+  return std::ranges::any_of(held_, [](const Segment& segment) { return segment.file && segment.file->is_deleted(); });
 }
 
 const std::string& Wal::tail_name() const { return held_.back().name; }

@@ -38,6 +38,9 @@ class Database {
 
   std::uint64_t generation() const { return generation_; }
   const std::string& path() const;
+  /// Whether somebody has deleted the file. It stays usable until it is closed. A file that was replaced by a
+  /// defragmentation or by Backend::replace() does not count as deleted.
+  bool is_deleted() const;
 
   /// Begins a read transaction, which sees everything that has been committed by now. Transactions come from a pool, so
   /// this costs neither an allocation nor a system call.

@@ -44,6 +44,9 @@ class File {
   /// For a file that has been removed: whether its bytes are still needed, because somebody else has it open or because it
   /// has another name (a hard link, as in a copy by `cp -l`). If the file system does not know, it returns true.
   virtual bool needed_by_others() { return false; }
+  /// Whether the last name of this file has been removed, so that its data is lost when it is closed. Renaming the file
+  /// or its directory does not count. Threads: any.
+  virtual bool is_deleted() const { return false; }
 };
 
 enum class OpenMode { kReadOnly, kReadWrite, kCreate /* read-write, made if absent */, kCreateTruncate, kCreateNew };

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -175,6 +176,8 @@ class Wal {
   const std::string& tail_name() const;
   std::uint64_t tail_offset() const;
   std::size_t locked_segments() const { return held_.size(); }
+  /// Whether somebody has deleted a segment that is not released, and that a restart would therefore need. Threads: any.
+  bool has_deleted_segment() const;
 
  private:
   struct Segment {
@@ -211,6 +214,8 @@ class Wal {
   std::unique_ptr<PageWriter> writer_;
   /// The open and locked segments, the oldest first. The last one gets the next record.
   std::vector<Segment> held_;
+  /// The owner locks this to change held_ once the log is open, and other threads lock it to read held_.
+  mutable std::mutex held_mutex_;
   /// The metadata as it is in the log, for the beginning of new segments.
   base::Bytes metadata_;
   std::uint32_t crc_ = 0;
