@@ -9,7 +9,7 @@ etcdpp_add_library(member
     src/snapshot/snapshotter.cc
     src/tasks/auto_compactor.cc src/tasks/commit_watch.cc src/tasks/primary_lessor.cc src/tasks/proposal_timeouts.cc
     src/tasks/publisher.cc src/tasks/version_monitor.cc
-    src/disk/space_reclaimer.cc src/disk/disk_monitor.cc
+    src/disk/space_reclaimer.cc src/disk/disk_monitor.cc src/loops/deletion_detector.cc
     src/loops/contradiction.cc
     src/tasks/promise_keeper.cc src/loops/backlog.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::proto etcdpp::wal etcdpp::bolt etcdpp::backend etcdpp::mvcc
@@ -30,6 +30,6 @@ etcdpp_add_test(member_test
     src/ports/reader_pool_test.cc
     src/snapshot/received_snapshot_test.cc src/snapshot/snapshotter_test.cc
     src/tasks/auto_compactor_test.cc src/tasks/primary_lessor_test.cc src/tasks/tasks_test.cc
-    src/disk/disk_monitor_test.cc src/disk/full_wal_test.cc
+    src/disk/disk_monitor_test.cc src/disk/full_wal_test.cc src/loops/deletion_detector_test.cc
     src/loops/contradiction_test.cc
   DEPS etcdpp::member etcdpp_test_support)

@@ -103,7 +103,7 @@ bool Core::log_has_work() const {
 
 bool Core::log_is_quick() const {
   const WalLoop& log = member_.wal_loop();
-  return log.recent_sync() < kQuickSync && !log.snapshot_waits();
+  return log.recent_sync() < kQuickSync && !log.snapshot_waits() && !log.stalled_recently();
 }
 
 bool Core::step_log() {

@@ -129,7 +129,11 @@ class Server::Running {
   base::Result<> start(Options options);
   void stop();
   base::Instant last_turn() const { return member_->last_turn(); }
-  std::uint64_t progress() const { return member_->state().applied + (network_ ? network_->most_received_bytes() : 0); }
+  std::uint64_t progress() const {
+    // Without progress, the service manager would end the start before the promotion.
+    if (replacements_ && replacements_->in_progress() && member_->state().published) return static_cast<std::uint64_t>(last_turn().time_since_epoch().count());
+    return member_->state().applied + (network_ ? network_->most_received_bytes() : 0);
+  }
 
  private:
   /// Logs etcd's name for the step of the start that has failed. The caller of start() logs the reason.
@@ -156,6 +160,9 @@ class Server::Running {
   /// If this member leads, somebody else should do so before it stops. Otherwise the others would wait for an election timeout.
   void hand_over();
   void serve();
+  void announce_ready();
+  /// Announces the readiness that serve() has held back until the member's promotion.
+  void finish_replacement();
 
   const config::Config& config_;
   std::optional<config::Config> discovered_config_;  // the same, with the members that were found
@@ -171,6 +178,7 @@ class Server::Running {
   ClientVersions client_versions_;
   net::IoThreads io_;
   net::IoThreads core_;  // for the other members and the ticks
+  std::optional<net::IoThreads> monitoring_io_;  // for --listen-metrics-urls, because a thread of io_ may be stuck in an fsync
   std::unique_ptr<Keyring> keyring_;
   std::unique_ptr<PeerNetwork> network_;  // null if the members exchange their messages in memory
   std::unique_ptr<Member> member_;
@@ -201,6 +209,7 @@ class Server::Running {
   std::vector<std::unique_ptr<net::Listener>> listeners_;
   std::vector<std::unique_ptr<net::Listener>> monitoring_listeners_;
   std::atomic<bool> stopped_{false};
+  bool ready_after_promotion_ = false;  // guarded by listeners_mutex_
   std::function<void()> on_serving_;
 };
 
@@ -217,16 +226,17 @@ base::Result<> Server::Running::open_audit_log(const base::Clock& clock) {
 base::Result<> Server::Running::bind_listeners() {
   const net::Limits limits = limits_of(config_);
   const bool split = !config_.listen_client_http_urls.empty();
-  const auto open = [&](const std::vector<config::Url>& urls, net::Protocols protocols, bool check_address, auto& listeners) -> base::Result<> {
+  const auto open = [&](const std::vector<config::Url>& urls, net::Protocols protocols, bool check_address, net::IoThreads& threads, auto& listeners) -> base::Result<> {
     for (const Port& port : ports_of(urls, tls_.clients, check_address)) {
-      ETCDPP_ASSIGN(auto listener, net::Listener::open(port.url, io_, protocols, limits, logger_, port.security));
+      ETCDPP_ASSIGN(auto listener, net::Listener::open(port.url, threads, protocols, limits, logger_, port.security));
       listeners.push_back(std::move(listener));
     }
     return {};
   };
-  ETCDPP_TRY(open(config_.listen_client_urls, {&grpc_, split ? nullptr : &http_}, false, listeners_));
-  ETCDPP_TRY(open(config_.listen_client_http_urls, {nullptr, &http_}, false, listeners_));
-  return open(config_.listen_metrics_urls, {nullptr, &monitoring_}, !config_.client_tls.skip_client_san_verification, monitoring_listeners_);
+  ETCDPP_TRY(open(config_.listen_client_urls, {&grpc_, split ? nullptr : &http_}, false, io_, listeners_));
+  ETCDPP_TRY(open(config_.listen_client_http_urls, {nullptr, &http_}, false, io_, listeners_));
+  if (!monitoring_io_) return {};
+  return open(config_.listen_metrics_urls, {nullptr, &monitoring_}, !config_.client_tls.skip_client_san_verification, *monitoring_io_, monitoring_listeners_);
 }
 
 base::Result<> Server::Running::start(Options options) {
@@ -244,6 +254,7 @@ base::Result<> Server::Running::start(Options options) {
     ETCDPP_ASSIGN(archive, Archiver::Target::open(config_, options.env, options.clock, logger_));
   }
   ETCDPP_ASSIGN(tls_.clients, step("listener failed", load_client_tls(config_, options.env, logger_)));
+  if (!config_.listen_metrics_urls.empty()) monitoring_io_.emplace(1U, options.clock, "metrics");
   ETCDPP_TRY(step("listener failed", bind_listeners()));
   if (config_.memory_mlock) ETCDPP_TRY(lock_memory());
   const std::function<void()> on_removed = options.on_removed;
@@ -279,6 +290,7 @@ base::Result<> Server::Running::start(Options options) {
   if (member_->state().refilling) early = {"/metrics", "/livez", "/readyz", "/health"};
   for (const auto& listener : listeners_) listener->start_for(early);
   threads_->start();
+  if (monitoring_io_) monitoring_io_->start();
   repairs_->start();
   if (scrub_) ETCDPP_TRY(scrub_->start());
   maintenance_->defragment_at_start();
@@ -337,7 +349,7 @@ base::Result<> Server::Running::open_member(Options& options, bool is_new) {
       .on_room =
           [this](DiskStatus room) {
             health_.set_room(room.ready());
-            if (room.stalled()) watch_->end_streams(base::Error(Errc::kDiskFull));
+            if (room.stalled()) watch_->end_streams(base::Error(room.local_refusal()));
           },
   };
   ETCDPP_TRY(open_or_repair(options, member));
@@ -412,6 +424,7 @@ base::Result<> Server::Running::guard_restore(const Options& options) {
 }
 
 void Server::Running::report_damage(scrub::Part part, const base::Error& damage) {
+  if (member_->deletion_detector().check()) return;
   using Kind = repair::Finding::Kind;
   const auto reported = repairs_->report({part == scrub::Part::kLog ? Kind::kLog : Kind::kDatabase, damage.message()});
   if (!reported) logger_.error("this member runs on with damaged files; save a snapshot now", {{"error", reported.error().message()}});
@@ -423,7 +436,7 @@ void Server::Running::add_repairs(base::Env& env, bool existed) {
     metrics_page_->add([this](Families& families) { scrub_->collect(families); });
   }
   if (!network_) return;
-  replacements_.emplace(member_->basics(), member_->cluster(), env, *network_, core_[0], *changes_);
+  replacements_.emplace(member_->basics(), member_->cluster(), env, *network_, core_[0], *changes_, [this] { finish_replacement(); });
   metrics_page_->add([this](Families& families) {
     families.gauge("etcdpp_replacement_in_progress", "1 while this member, under a new id, waits for its promotion.", replacements_->in_progress());
   });
@@ -533,8 +546,10 @@ void Server::Running::hand_over() {
 void Server::Running::serve() {
   std::lock_guard lock(listeners_mutex_);
   if (stopped_) return;  // the server was stopped before it was ready
-  logger_.info("ready to serve client requests");
-  health_.set_serving(true);
+  // A rolling restart must not go on to the next member while this one has no vote.
+  const bool ready = !(replacements_ && replacements_->in_progress());
+  ready_after_promotion_ = !ready;
+  if (ready) announce_ready();
   for (const auto& listener : listeners_) {
     listener->start();
     const auto announce = [&](std::string_view message) {
@@ -544,6 +559,18 @@ void Server::Running::serve() {
     if (!security.tls || security.plain_too) announce("serving client traffic insecurely; this is strongly discouraged!");
     if (security.tls) announce("serving client traffic securely");
   }
+  if (ready && on_serving_) on_serving_();
+}
+
+void Server::Running::announce_ready() {
+  logger_.info("ready to serve client requests");
+  health_.set_serving(true);
+}
+
+void Server::Running::finish_replacement() {
+  const std::lock_guard lock(listeners_mutex_);
+  if (!std::exchange(ready_after_promotion_, false) || stopped_) return;
+  announce_ready();
   if (on_serving_) on_serving_();
 }
 
@@ -571,7 +598,9 @@ void Server::Running::stop() {
   // The network waits for a database that is arriving, and its conversion may take minutes.
   if (member_) member_->snapshot_installer().cancel();
   if (network_) network_->stop();
+  if (monitoring_io_) monitoring_io_->stop();
   if (threads_) threads_->stop();
+  if (monitoring_io_) monitoring_io_->run_remaining();
   if (audit_log_) audit_log_->close();
   logger_.info("closed etcd server", {{"name", config_.name}, {"data-dir", config_.effective_data_dir()}});
 }

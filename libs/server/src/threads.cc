@@ -30,13 +30,14 @@ Threads::Threads(Member& member, net::IoThreads& io, net::IoThreads& core_io, Wa
 Threads::~Threads() { stop(); }
 
 void Threads::start() {
+  member_.deletion_detector().start();
   // The disk may fill up at any moment, so the next segment, and with it the database's reserve, are there before the member serves.
   member_.space_reclaimer().step(archiver_ ? archiver_->unarchived_segments() : 0);
   threads_.emplace_back([this] {
     name_thread("wal-prealloc");
     member_.preallocator().probe(member_.clock());
     const auto keep_room = [this] { return member_.space_reclaimer().step(archiver_ ? archiver_->unarchived_segments() : 0); };
-    while (member_.preallocator().wait_for(prealloc_stop_.get_token(), keep_room())) {
+    while (!member_.deletion_detector().check() && member_.preallocator().wait_for(prealloc_stop_.get_token(), keep_room())) {
     }
   });
   threads_.emplace_back([this] {
@@ -76,6 +77,7 @@ void Threads::do_chores(base::Instant now) {
 }
 
 void Threads::purge() {
+  if (member_.deletion_detector().detected()) return;
   const std::size_t most = member_.config().max_wals;
   member_.purge(archiver_ ? archiver_->segments_to_keep(most) : most);
 }

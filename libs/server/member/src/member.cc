@@ -301,6 +301,13 @@ void Member::assemble_tasks(const repair::Promises& promises) {
 }
 
 void Member::assemble_disk_monitor() {
+  deletion_detector_ = std::make_unique<DeletionDetector>(DeletionDetector::Ports{
+      .logger = options_.logger,
+      .wal_is_deleted = [this] { return wal_loop_->log().has_deleted_segment(); },
+      .database_is_deleted = [this] { return backend()->database()->is_deleted(); },
+      .on_deleted = [this] { update_disk_status_soon(); },
+  });
+  wal_loop_->stop_on_deletion(*deletion_detector_);
   space_reclaimer_ = std::make_unique<SpaceReclaimer>(SpaceReclaimer::Ports{
       .config = options_.config,
       .env = options_.env,
@@ -336,7 +343,8 @@ LocalDiskState Member::local_disk_state() const {
           .database = backend()->commit_loop().room_left(),
           .data_disk_full = space_reclaimer_->data_disk_full(),
           .apply_waits = apply_loop_->waits_for_commit(),
-          .snapshot_does_not_fit = snapshot_installer_->lacks_room()};
+          .snapshot_does_not_fit = snapshot_installer_->lacks_room(),
+          .files_deleted = deletion_detector_->detected()};
 }
 
 void Member::on_peer_disk_space(raft::NodeId from, DiskSpace room) {
@@ -576,6 +584,8 @@ void Member::close() {
     if (!done(committed, "database commit failed")) return;
     if (!did && !*committed) break;
   }
+  // The data directory may already hold restored files.
+  if (deletion_detector_->detected()) return;
   if (!failure_.failed()) done(wal_loop_->log().close(), "write-ahead log failed");
   // The page cache would hide from the next start what the scrub has found on the disk.
   if (!failure_.failed() && !state_.damaged) backend()->note_clean_stop();

@@ -344,6 +344,7 @@ base::Result<std::unique_ptr<transport::IncomingSnapshot>> PeerNetwork::begin_sn
   if (admits_ && !admits_(message)) return base::Error(transport::Errc::kOverloaded);
   if (rollback_guard_ && !rollback_guard_->is_open()) return base::Error(transport::Errc::kOverloaded);
   ETCDPP_TRY(origin_guard_->admit_snapshot(message.from, message.snapshot->metadata.index));
+  if (member_->deletion_detector().detected()) return base::Error(Errc::kFilesDeleted);
   if (member_->wal_loop().room() == DiskSpace::kNone) return base::Error(Errc::kDiskFull);
   ETCDPP_ASSIGN(auto received, member_->snapshot_installer().begin(member_->state().cluster_id, message.snapshot->metadata, form));
   return std::make_unique<Arriving>(*member_, std::move(received), std::move(message), most_received_bytes_);

@@ -26,8 +26,14 @@ net::OutgoingRequest replacement_post(const ReplacementRequest& request) {
 }
 
 Replacements::Replacements(const Basics& basics, const Cluster& cluster, base::Env& env, PeerNetwork& network,
-                           net::IoThread& thread, const MemberChanges& changes)
-    : basics_(basics), cluster_(cluster), env_(env), network_(network), thread_(thread), changes_(changes) {
+                           net::IoThread& thread, const MemberChanges& changes, std::function<void()> on_finished)
+    : basics_(basics),
+      cluster_(cluster),
+      env_(env),
+      network_(network),
+      thread_(thread),
+      changes_(changes),
+      on_finished_(std::move(on_finished)) {
   network_.http().handle(kReplacePath, [this](net::HttpExchangePtr exchange) { answer(std::move(exchange)); });
   network_.http().handle(kPendingReplacementPath, [this](net::HttpExchangePtr exchange) {
     exchange->respond(own_request_ ? net::HttpResponse::json(200, encode_replacement(*own_request_))
@@ -136,6 +142,7 @@ void Replacements::on_timer() {
   static_cast<void>(env_.remove(replacement_path(basics_.config)));
   own_request_.reset();
   in_progress_ = false;
+  on_finished_();
 }
 
 void Replacements::ask_for_promotion() {

@@ -6,6 +6,7 @@
 
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/credentials/passwords.h>
+#include <etcdpp/state/errc.h>
 
 #include <etcdserverpb/raft_internal.pb.h>
 
@@ -35,6 +36,7 @@ void Login::authenticate(net::CallRef call, const Caller&, std::string_view mess
   attempt->user = request.name();
   attempt->password = request.password().substr(0, credentials::kLongestPassword);
   call->set_on_cancelled([attempt](net::CancelReason) { attempt->abandoned = true; });
+  if (files_deleted()) return check_password(std::move(call), attempt);
   when_linearizable(std::move(call), [this, attempt](net::GrpcCall& ready) { check_password(ready.ref(), attempt); });
 }
 
@@ -76,6 +78,11 @@ bool Login::still_holds(Attempt& attempt) const {
 
 void Login::issue_token(net::CallRef call, const Shared& attempt) {
   if (!still_holds(*attempt)) return check_password(std::move(call), attempt);
+  if (files_deleted()) {
+    const mvcc::ViewRef view = storage_.views().current();
+    if (!auth_of(*view).check_root(attempt->user)) return refuse(*call, base::Error(Errc::kFilesDeleted));
+    if (keyring_.simple_tokens()) return issue_local_token(*call, *attempt);
+  }
   if (keyring_.jwt()) return sign_token(std::move(call), attempt);
   if (keyring_.simple_tokens()) return propose_token(std::move(call), attempt);
   refuse(*call, base::Error(auth::Errc::kAuthenticationFailed));
@@ -114,13 +121,21 @@ void Login::propose_token(net::CallRef call, const Shared& attempt) {
                });
 }
 
+void Login::issue_local_token(net::GrpcCall& call, const Attempt& attempt) {
+  etcdserverpb::AuthenticateResponse response;
+  *response.mutable_header() = header(storage_.views().revision());
+  response.set_token(credentials::SimpleTokens::new_prefix() + '.' + std::to_string(cluster_.state().applied.load()));
+  keyring_.begin(attempt.user, response.token());
+  reply(call, response);
+}
+
 void Login::turn_down(net::GrpcCall& call, const Attempt& attempt, auth::Errc why) const {
   constexpr std::size_t kLongestShown = 256;
   basics_.logger.warn("invalid authentication was requested",
                       {{"user", base::printable(std::string_view(attempt.user).substr(0, kLongestShown))},
                        {"remote", call.peer()},
                        {"error", make_error_code(why).message()}});
-  refuse(call, base::Error(why));
+  refuse(call, files_deleted() ? base::Error(Errc::kFilesDeleted) : base::Error(why));
 }
 
 }  // namespace etcdpp::server

@@ -7,12 +7,15 @@
 
 namespace etcdpp::server {
 
-bool Detour::spares(std::string_view path) {
+bool Detour::spares(std::string_view path, Errc cause) {
+  const bool rescues = path == "/etcdserverpb.Maintenance/Snapshot" || path == "/etcdserverpb.Auth/Authenticate";
+  if (rescues) return cause == Errc::kFilesDeleted;
   return path == "/etcdserverpb.Maintenance/Status" || path == "/etcdserverpb.Maintenance/Defragment" ||
          path == "/etcdserverpb.Cluster/MemberList" || path.starts_with("/grpc.health.v1.Health/");
 }
 
-net::Status Detour::answer(std::string_view path, std::string_view request, bool go_client, base::Instant now) {
+net::Status Detour::answer(std::string_view path, std::string_view request, bool go_client, base::Instant now,
+                           Errc cause) {
   const bool writes = path.starts_with("/etcdserverpb.KV/") && !path.starts_with("/etcdserverpb.KV/Range");
   if (go_client && writes) {
     const std::size_t hash = std::hash<std::string_view>()(request);
@@ -22,7 +25,7 @@ net::Status Detour::answer(std::string_view path, std::string_view request, bool
     write = {hash, (again ? write.attempts + 1 : 1) % kAttempts, now};
     if (write.attempts != 0) return {net::StatusCode::kUnavailable, "there is no connection available"};
   }
-  return status_of(base::Error(Errc::kDiskFull));
+  return status_of(base::Error(cause));
 }
 
 }  // namespace etcdpp::server

@@ -59,10 +59,10 @@ void Gate::serve_stream(Method method, net::StreamFactory factory) {
 }
 
 void Gate::enter(const Route& route, net::CallRef call, std::string_view message, unsigned waited) {
-  if (const DiskStatus room = cluster_.state().disk;
-      room.stalled() && room.quorum_has_more && !Detour::spares(route.policy.path))
+  if (const DiskStatus disk = cluster_.state().disk;
+      disk.stalled() && disk.quorum_has_more && !Detour::spares(route.policy.path, disk.local_refusal()))
     return call->finish(detour_.answer(route.policy.path, message, !call->metadata("client-api-version").empty(),
-                                       call->executor().now()));
+                                       call->executor().now(), disk.local_refusal()));
   const Need need = route.policy.need;
   Wait wait = kNoWait;
   Caller caller = need == Need::kNothing ? Caller() : resolve_now(*call, waited & kSignature ? nullptr : &wait);

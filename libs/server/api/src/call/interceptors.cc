@@ -28,7 +28,7 @@ void add_interceptors(net::GrpcServer& server, const MemberState& member, Client
     return {};
   });
   server.add_interceptor([&member](net::GrpcCall& call) -> net::Status {
-    if (member.disk.load().stalled() && call.method().path == "/etcdserverpb.Watch/Watch") return status_of(base::Error(Errc::kDiskFull));
+    if (member.disk.load().stalled() && call.method().path == "/etcdserverpb.Watch/Watch") return status_of(base::Error(member.disk.load().local_refusal()));
     return {};
   });
   server.add_interceptor([&versions](net::GrpcCall& call) -> net::Status {

@@ -48,6 +48,7 @@ StatusCode code_of(Errc e) {
     case Errc::kDiverged:
     case Errc::kRefilling:
     case Errc::kDiskFull:
+    case Errc::kFilesDeleted:
     case Errc::kTimeoutWaitingForApply: return StatusCode::kUnavailable;
     case Errc::kNotLeader:
     case Errc::kNotSupportedForLearner:

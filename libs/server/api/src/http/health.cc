@@ -32,15 +32,28 @@ std::string read_failure(const HealthSources& from) {
   return reader ? std::string() : reader.error().message();
 }
 
+/// The reason why no write can be stored now, or empty. In etcd, a hung disk also blocks linearizable reads, and the probes
+/// rely on that. Here such reads continue, so the probes must ask. Liveness probes do not, because a restart would not help.
+std::string write_failure(const HealthSources& from) {
+  const auto rounded = [](base::Duration wait) { return config::go_duration(std::chrono::floor<std::chrono::seconds>(wait)); };
+  if (const base::Duration wait = from.storage.pending_wal_write(); wait >= MemberState::kLateCommit)
+    return "etcdpp: a WAL write has been waiting for the disk for " + rounded(wait);
+  if (const base::Duration wait = from.cluster.state().quorum_wait; wait >= MemberState::kLateCommit)
+    return "etcdpp: writes have been waiting for a quorum to store them for " + rounded(wait);
+  return {};
+}
+
 /// Runs `then` in the exchange's thread, with the reason why a linearizable read failed. The reason is empty if it
 /// succeeded.
 void read_linearizable(const HealthSources& from, net::Executor& home, std::move_only_function<void(std::string failure)> then) {
   if (from.cluster.state().refilling) return then(make_error_code(Errc::kRefilling).message());
+  if (std::string failure = write_failure(from); !failure.empty()) return then(std::move(failure));
   from.cluster.read_indexer().request(
       [&from, then = std::move(then)](base::Result<> confirmed) mutable {
         then(confirmed ? read_failure(from) : confirmed.error().message());
       },
       home, from.basics.clock.now() + from.basics.config.request_timeout());
+  from.cluster.wake_core();
 }
 
 // The following functions implement /health.
@@ -68,8 +81,9 @@ void health(const HealthSources& from, net::HttpExchangePtr exchange) {
   if (from.cluster.state().refilling && !local) return answer_health(from, *exchange, make_error_code(Errc::kRefilling).message());
   // As with the alarm, a probe that would restart the member can leave this out.
   const DiskStatus room = from.cluster.state().disk;
-  if ((!room.ready() || room.refuses_puts) && std::ranges::find(excluded, alarm_name(AlarmKind::kNoSpace)) == excluded.end())
+  if (!room.files_deleted && (!room.ready() || room.refuses_puts) && std::ranges::find(excluded, alarm_name(AlarmKind::kNoSpace)) == excluded.end())
     return answer_health(from, *exchange, room.own == DiskSpace::kEnough ? "NOSPACE: the disks of other members are full" : "NOSPACE: the disk of this member is full");
+  if (room.files_deleted && !local) return answer_health(from, *exchange, make_error_code(Errc::kFilesDeleted).message());
   const auto facts = from.cluster.facts();
   for (const Alarm& alarm : facts->alarms.active()) {
     if (std::ranges::find(excluded, alarm_name(alarm.kind)) != excluded.end()) continue;
@@ -86,6 +100,8 @@ void health(const HealthSources& from, net::HttpExchangePtr exchange) {
     from.basics.logger.warn("serving /health false; no leader");
     return answer_health(from, *exchange, "RAFT NO LEADER");
   }
+  if (room.own == DiskSpace::kEnough && base::Duration(from.cluster.state().uncommitted_for.load()) >= MemberState::kLateCommit)
+    return answer_health(from, *exchange, "etcdpp: a database commit is waiting for the disk");
   net::Executor& home = exchange->executor();
   read_linearizable(from, home, [finish, exchange = std::move(exchange)](const std::string& failure) { finish(*exchange, failure); });
 }

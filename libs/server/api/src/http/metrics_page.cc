@@ -92,6 +92,11 @@ void MetricsPage::collect_server(Families& families) const {
   families.gauge("etcdpp_commit_overdue_seconds", "For how long a commit of the database has been due.",
                  std::chrono::duration<double>(base::Duration(state.uncommitted_for.load())).count());
   const DiskStatus room = state.disk;
+  families.gauge("etcdpp_wal_write_pending_seconds", "How long the current write or fsync of the WAL has been running.",
+                 std::chrono::duration<double>(storage_.pending_wal_write()).count());
+  families.gauge("etcdpp_quorum_wait_seconds", "How long raft entries have waited under a leader without any being committed.",
+                 std::chrono::duration<double>(state.quorum_wait.load()).count());
+  families.gauge("etcdpp_data_files_deleted", "1 if the WAL or the database was deleted while this member was running.", room.files_deleted);
   families.gauge("etcdpp_disk_full", "0 while this member has room; 1 if a disk is full; 2 if only its reserve is left; 3 if it applies nothing.", std::to_underlying(room.own));
   families.gauge("etcdpp_disk_full_refuses_puts", "1 while no majority of the members has room for puts.", room.refuses_puts);
   families.counter("etcdpp_state_mismatches_total", "Comparisons in which the data of the members differed.", number(metrics.state_mismatches.value()));

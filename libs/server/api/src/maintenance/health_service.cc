@@ -14,7 +14,7 @@ namespace {
 
 using grpc::health::v1::HealthCheckResponse;
 
-constexpr std::string_view kNoRoom = "the disk is full";
+constexpr std::string_view kNoRoom = "the disk is full, or the data files were deleted";
 
 HealthCheckResponse::ServingStatus health_of(bool serving) {
   return serving ? HealthCheckResponse::SERVING : HealthCheckResponse::NOT_SERVING;

@@ -96,6 +96,7 @@ void MaintenanceService::status(net::CallRef call, const Caller&, std::string_vi
   response.mutable_downgradeinfo()->set_enabled(downgrade.enabled);
   response.mutable_downgradeinfo()->set_targetversion(downgrade.target);
   if (state.diverged) response.add_errors(make_error_code(Errc::kDiverged).message());
+  if (state.disk.load().files_deleted) response.add_errors(make_error_code(Errc::kFilesDeleted).message());
   if (const std::string lack = cluster_.disk_problem(); !lack.empty()) response.add_errors("etcdpp: " + lack);
   if (!state.has_leader()) response.add_errors(make_error_code(Errc::kNoLeader).message());
   for (const Alarm& alarm : facts->alarms.active())
@@ -115,6 +116,7 @@ void MaintenanceService::alarm(net::CallRef call, const Caller& caller, std::str
 void MaintenanceService::snapshot(net::CallRef call, const Caller&, std::string_view) { snapshots_.start(std::move(call)); }
 
 void MaintenanceService::defragment(net::CallRef call, const Caller&, std::string_view) {
+  if (cluster_.state().disk.load().files_deleted) return refuse(*call, base::Error(Errc::kFilesDeleted));
   begin_defragment([call = std::make_shared<net::CallRef>(std::move(call))](base::Result<backend::Defragmented> result) {
     net::Executor& home = (*call)->executor();
     home.post([call, result = std::move(result)] {

@@ -35,6 +35,7 @@ std::string_view own_consequence(DiskSpace own) {
 }
 
 std::string explain(DiskStatus status, const LocalDiskState& files, const config::Config& config) {
+  if (status.files_deleted) return {};  // DeletionDetector reports this
   std::string text;
   if (status.own != DiskSpace::kEnough) {
     const bool of_wal = files.wal > database_space(files, status.own);
@@ -57,14 +58,17 @@ std::string explain(DiskStatus status, const LocalDiskState& files, const config
 void DiskMonitor::update(base::Instant now) {
   const LocalDiskState files = ports_.files();
   const DiskStatus before = ports_.member.disk;
-  const DiskSpace own = debounce(std::max(files.wal, database_space(files, before.own)), now);
+  // Peers must not mistake deleted files for a full disk.
+  const DiskSpace own =
+      files.files_deleted ? DiskSpace::kEnough : debounce(std::max(files.wal, database_space(files, before.own)), now);
   bool any_full = own != DiskSpace::kEnough;
   {
     const std::lock_guard lock(mutex_);
     std::erase_if(reports_, [now](const auto& other) { return other.second.until < now; });
     any_full |= !reports_.empty();
   }
-  const DiskStatus status = any_full ? evaluate(own) : DiskStatus{};
+  DiskStatus status = any_full ? evaluate(own) : DiskStatus{};
+  if (files.files_deleted) status = {.quorum_has_more = ports_.voters().count > 1, .files_deleted = true};
   if (status != before) publish(status, files);
 
   if (own != before.own || (own != DiskSpace::kEnough && now >= report_at_)) {
@@ -109,7 +113,7 @@ void DiskMonitor::publish(DiskStatus status, const LocalDiskState& files) {
     changed = std::exchange(explanation_, text) != text;
   }
   ports_.member.disk = status;
-  if (changed && text.empty()) ports_.logger.info("there is room on the disks again");
+  if (changed && text.empty() && !status.files_deleted) ports_.logger.info("there is room on the disks again");
   if (changed && !text.empty()) ports_.logger.error("disk full", {{"reason", text}});
   ports_.on_change(status);
 }

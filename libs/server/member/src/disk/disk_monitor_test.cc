@@ -114,5 +114,16 @@ TEST_CASE("disk monitor: a leader hands over only if a quorum has more space") {
   CHECK(disks.handed_over == 1);
 }
 
+TEST_CASE("disk monitor: a leader with deleted files hands over, and reports no full disk") {
+  MonitoredDisks disks;
+  disks.member.leader = 1;
+  disks.files.files_deleted = true;
+  const DiskStatus status = disks.update();
+  CHECK(status.stalled());
+  CHECK(status.refusal() == Errc::kFilesDeleted);
+  CHECK(disks.handed_over == 1);
+  CHECK(disks.reported.empty());
+}
+
 }  // namespace
 }  // namespace etcdpp::server

@@ -43,6 +43,8 @@ void RaftLoop::tick() {
     const base::Duration silence = now - std::exchange(last_tick_, now);
     if (node_.raw().soft_state().lead != raft::kNone) node_.raw().hold_back(ports_.member.diverged);
     settle_moves(now);
+    measure_quorum_wait(now);
+    if (ports_.member.disk.load().files_deleted && node_.raw().soft_state().role == raft::Role::kFollower) node_.raw().forget_leader();
     propose_unsent();
     if (node_.raw().soft_state().role != raft::Role::kLeader) return;
     const raft::Status status = node_.raw().status();
@@ -56,6 +58,16 @@ void RaftLoop::tick() {
     ports_.logger.warn("this leader's disk stands still, and the others go on; handing over the leadership", {{"new-leader", base::hex(*successor)}});
     node_.raw().transfer_leader(*successor);
   });
+}
+
+// Members whose disks hang still answer heartbeats, so the leader stays and reads succeed. Only the commit index shows the fault.
+void RaftLoop::measure_quorum_wait(base::Instant now) {
+  const raft::Index committed = ports_.member.committed.load(std::memory_order_acquire);
+  const bool advanced = std::exchange(committed_at_last_tick_, committed) != committed;
+  const DiskStatus disk = ports_.member.disk;
+  const bool has_other_cause = !ports_.member.has_leader() || disk.stalled() || disk.refuses_writes;
+  if (advanced || has_other_cause || storage_->last_index() <= committed) quorum_wait_began_ = now;
+  ports_.member.quorum_wait.store(now - quorum_wait_began_, std::memory_order_relaxed);
 }
 
 void RaftLoop::note_late_heartbeats(base::Duration silence, std::size_t followers) {
@@ -196,7 +208,10 @@ void RaftLoop::message_refused(raft::NodeId from, raft::MessageType type, const 
 bool RaftLoop::admits(const raft::Message& message) {
   using enum raft::MessageType;
   const bool needs_disk = message.type == kApp || message.type == kProp || message.type == kVote || message.type == kPreVote || message.type == kTimeoutNow;
-  if (needs_disk && ports_.member.disk.load().stalled()) return false;
+  const DiskStatus disk = ports_.member.disk;
+  if (needs_disk && disk.stalled()) return false;
+  // Deleted files do not come back, so the others must count this member as down. A leader first needs its messages to hand over.
+  if (disk.files_deleted && node_.raw().soft_state().role != raft::Role::kLeader) return false;
   if (message.type == kApp && message.term >= node_.raw().term()) {
     if (const auto found = find_contradiction(message, *storage_, std::max<raft::Index>(node_.raw().applied(), ports_.member.committed))) {
       ports_.failure.report("the log of this member contradicts the leader's",

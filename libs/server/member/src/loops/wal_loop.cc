@@ -51,6 +51,28 @@ void WalLoop::amend(std::function<void(repair::Promises&)> change, std::function
 
 base::Result<bool> WalLoop::step() {
   awaited_ = false;
+  if (deletion_ && deletion_->detected()) {
+    mailbox_.take(taken_);
+    seal_at_ = base::Instant::max();
+    return false;
+  }
+  const base::Instant begin = clock_.now();
+  step_began_.store(begin, std::memory_order_relaxed);
+  base::Result<bool> stepped = write_queued();
+  step_began_.store(base::Instant::max(), std::memory_order_relaxed);
+  const base::Instant end = clock_.now();
+  if (end - begin > kStall) stall_remembered_until_ = end + kStallMemory;
+  stalled_recently_.store(end < stall_remembered_until_, std::memory_order_relaxed);
+  if (!stepped && deletion_ && deletion_->check()) return false;
+  return stepped;
+}
+
+base::Duration WalLoop::pending_write() const {
+  const base::Instant now = clock_.now();
+  return now - std::min(now, step_began_.load(std::memory_order_relaxed));
+}
+
+base::Result<bool> WalLoop::write_queued() {
   const bool took = mailbox_.take(taken_);
   if (!took && without_room_.empty()) return seal_if_due();
   const std::size_t waited = without_room_.size();

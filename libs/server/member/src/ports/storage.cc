@@ -44,6 +44,10 @@ void Storage::defragment(backend::DefragmentDone done) const {
   parts_.wake_core();
 }
 
+base::Duration Storage::pending_wal_write() const {
+  return parts_.log.pending_write();
+}
+
 base::Duration Storage::present_sync() const {
   return parts_.log.present_sync();
 }

@@ -24,6 +24,7 @@ void Snapshotter::snapshot_if_due(std::uint64_t applied, std::uint64_t term, con
   highest_version_ = std::max(highest_version_, version);
   if (snapshot_in_progress_ || applied <= disk_snapshot_index_) return;
   if (!hurried_ && version == highest_version_ && applied - disk_snapshot_index_ <= config.snapshot_count) return;
+  if (ports_.member.disk.load().files_deleted) return;
   if (ports_.clock.now() < not_before_) return;
   hurried_ = false;
   const bool downgrades = std::exchange(highest_version_, version) > version && membership.downgrade().enabled;
@@ -51,6 +52,9 @@ void Snapshotter::save(raft::Snapshot snapshot, bool downgrades) {
     wal::SnapshotFileTimes times{ports_.clock};
     const auto written = write_file(snapshot, times);
     if (!written && base::is_no_space(written.error())) return postpone(written.error());
+    // If the data directory is being deleted, the process must stay alive. DeletionDetector will know by the retry.
+    const bool missing = !written && written.error().code == std::errc::no_such_file_or_directory;
+    if (!std::exchange(directory_was_missing_, missing) && missing) return postpone(written.error());
     if (!written) {
       ports_.failure.report("snapshot file cannot be written", written.error());
       return;
@@ -80,11 +84,11 @@ base::Result<> Snapshotter::write_file(const raft::Snapshot& snapshot, wal::Snap
 }
 
 void Snapshotter::postpone(const base::Error& why) {
-  static constexpr base::Duration kPause = std::chrono::seconds(1);
-  ports_.logger.warn("the snapshot file has no room; the log keeps its segments until it has",
+  const base::Duration pause = std::chrono::seconds(base::is_no_space(why) ? 1 : 10);
+  ports_.logger.warn("failed to write the snapshot file; old WAL segments are kept until a retry succeeds",
                      {{"error", why.message()}});
-  ports_.post([this] {
-    not_before_ = ports_.clock.now() + kPause;
+  ports_.post([this, pause] {
+    not_before_ = ports_.clock.now() + pause;
     snapshot_in_progress_ = false;
     hurried_ = true;
   });

@@ -73,6 +73,7 @@ class Snapshotter {
   /// The highest version of the cluster since the newest snapshot. After a start, it may have been any.
   Version highest_version_ = own_version();
   bool snapshot_in_progress_ = false;
+  bool directory_was_missing_ = false;  // at the last attempt; only the commit loop uses it
   bool hurried_ = false;
   /// After a snapshot file has had no room, the next one waits until then.
   base::Instant not_before_{};

@@ -22,6 +22,7 @@
 #include <etcdpp/member/ports/cluster.h>
 #include <etcdpp/member/ports/lessors.h>
 #include <etcdpp/member/ports/storage.h>
+#include <etcdpp/member/loops/deletion_detector.h>
 #include <etcdpp/member/disk/space_reclaimer.h>
 #include <etcdpp/member/disk/disk_monitor.h>
 #include <etcdpp/member/snapshot/outgoing_snapshot.h>
@@ -145,6 +146,7 @@ class Member final {
   ApplyLoop& apply_loop() { return *apply_loop_; }
   Committer& committer() { return committer_; }
   wal::Preallocator& preallocator() { return wal_loop_->log().preallocator(); }
+  DeletionDetector& deletion_detector() { return *deletion_detector_; }
   SpaceReclaimer& space_reclaimer() { return *space_reclaimer_; }
   /// Deletes the segments and snapshot files that are no longer needed, except the newest `segments`. This is called every 30 s.
   void purge(std::size_t segments);
@@ -236,6 +238,7 @@ class Member final {
   CommitReport commit_report_;
   std::unique_ptr<Snapshotter> snapshotter_;
   std::unique_ptr<SpaceReclaimer> space_reclaimer_;
+  std::unique_ptr<DeletionDetector> deletion_detector_;
   std::unique_ptr<DiskMonitor> disk_monitor_;
 
   std::atomic<std::int64_t> last_turn_{0};  // in nanoseconds of the clock; the task loop writes it

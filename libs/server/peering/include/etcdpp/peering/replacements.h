@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -29,8 +30,9 @@ net::OutgoingRequest replacement_post(const ReplacementRequest& request);
 /// Threads: the I/O thread of the peer port. Create it before that port is served. The arguments must outlive it.
 class Replacements final : private net::Timer {
  public:
+  /// `on_finished` is called when in_progress() becomes false.
   Replacements(const Basics& basics, const Cluster& cluster, base::Env& env, PeerNetwork& network,
-               net::IoThread& thread, const MemberChanges& changes);
+               net::IoThread& thread, const MemberChanges& changes, std::function<void()> on_finished);
 
   /// Whether this member waits for its promotion. Threads: any.
   bool in_progress() const { return in_progress_; }
@@ -52,6 +54,7 @@ class Replacements final : private net::Timer {
   PeerNetwork& network_;
   net::IoThread& thread_;
   const MemberChanges& changes_;
+  const std::function<void()> on_finished_;
   bool stepping_ = false;
   std::optional<ReplacementRequest> own_request_;
   std::string last_refusal_;

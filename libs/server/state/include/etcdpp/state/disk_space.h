@@ -19,7 +19,7 @@ enum class DiskSpace : std::uint8_t {
 };
 
 /// What a member can still do, given its own disk space and that of the voters that it is connected to.
-struct alignas(4) DiskStatus {
+struct alignas(8) DiskStatus {
   DiskSpace own = DiskSpace::kEnough;
   /// A quorum of other members has more space, so this member should neither lead nor serve clients.
   bool quorum_has_more = false;
@@ -27,11 +27,16 @@ struct alignas(4) DiskStatus {
   bool refuses_puts = false;
   /// No quorum can store raft entries of any kind.
   bool refuses_writes = false;
+  /// The WAL or the database was deleted while the member had it open. This lasts until the process ends.
+  bool files_deleted = false;
 
-  bool stalled() const { return own == DiskSpace::kNone; }
+  /// Whether this member stores no raft entries, and does not vote.
+  bool stalled() const { return own == DiskSpace::kNone || files_deleted; }
   bool ready() const { return !quorum_has_more && !stalled(); }
   /// The error for a request that cannot be applied in this state.
-  Errc refusal() const { return refuses_writes ? Errc::kDisksFull : Errc::kDiskFull; }
+  Errc refusal() const { return refuses_writes ? Errc::kDisksFull : local_refusal(); }
+  /// The error that sends a client of a stalled member to another one.
+  Errc local_refusal() const { return files_deleted ? Errc::kFilesDeleted : Errc::kDiskFull; }
   friend bool operator==(const DiskStatus&, const DiskStatus&) = default;
 };
 

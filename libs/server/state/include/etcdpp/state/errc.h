@@ -65,6 +65,7 @@ enum class Errc {
   kDiskFull,
   kDisksFull,
   kRefilling,
+  kFilesDeleted,
 };
 
 std::error_code make_error_code(Errc);

@@ -38,6 +38,8 @@ struct MemberState {
   std::atomic<std::int64_t> uncommitted_for{0};
   /// If changes wait longer than this for their commit, the member is not ready, and should not lead.
   static constexpr base::Duration kLateCommit = std::chrono::seconds(5);
+  /// At the last tick: how long raft entries have waited under a leader without any being committed.
+  std::atomic<base::Duration> quorum_wait{};
   /// The ClusterMemberAttrSet of this member has been applied, so clients may be served.
   std::atomic<bool> published{false};
 

@@ -14,6 +14,9 @@ namespace etcdpp::server {
 ///
 /// If the password of the user changes meanwhile, the login begins again, so no token is ever given for an old
 /// password.
+///
+/// A member whose files were deleted cannot use raft. So that its data can be rescued, it logs in users with the root
+/// role from its local state. Every other attempt gets kFilesDeleted, which makes a client try another member.
 class Login : public Service {
  public:
   Login(const Basics& basics, const Cluster& cluster, Gate& gate, const Storage& storage, Keyring& keyring)
@@ -31,6 +34,9 @@ class Login : public Service {
   void issue_token(net::CallRef call, const Shared& attempt);
   void sign_token(net::CallRef call, const Shared& attempt);
   void propose_token(net::CallRef call, const Shared& attempt);
+  /// Issues a simple token that only this member knows.
+  void issue_local_token(net::GrpcCall& call, const Attempt& attempt);
+  bool files_deleted() const { return cluster_.state().disk.load().files_deleted; }
   void turn_down(net::GrpcCall& call, const Attempt& attempt, auth::Errc why) const;
 
   const Storage storage_;

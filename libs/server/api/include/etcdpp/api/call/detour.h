@@ -8,10 +8,11 @@
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/guarded.h>
 #include <etcdpp/net/grpc_call.h>
+#include <etcdpp/state/errc.h>
 
 namespace etcdpp::server {
 
-/// Sends calls to other members while this one applies nothing because its disk is full.
+/// Sends calls to other members while this one applies nothing because its disk is full or its files are deleted.
 ///
 /// Such a member stays reachable, so that it can say what is wrong. A client with several endpoints therefore goes on
 /// giving it a share of its calls. It repeats a read elsewhere after Unavailable. But etcd's Go client repeats a write
@@ -27,9 +28,10 @@ class Detour {
   static constexpr base::Duration kLongestPause = std::chrono::milliseconds(500);
 
   /// Whether the member serves this method all the same.
-  static bool spares(std::string_view path);
+  static bool spares(std::string_view path, Errc cause);
   /// The answer to any other call. `go_client` tells whether it has the metadata `client-api-version`.
-  net::Status answer(std::string_view path, std::string_view request, bool go_client, base::Instant now);
+  net::Status answer(std::string_view path, std::string_view request, bool go_client, base::Instant now,
+                     Errc cause = Errc::kDiskFull);
 
  private:
   struct Write {

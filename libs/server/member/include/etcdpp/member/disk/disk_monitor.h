@@ -26,10 +26,11 @@ struct LocalDiskState {
   bool apply_waits = false;
   /// This member needs the leader's database, which did not fit.
   bool snapshot_does_not_fit = false;
+  bool files_deleted = false;
 };
 
-/// Decides how a member behaves when disks are full. It computes MemberState::disk from the state of the local files
-/// and from the peers' reports. It makes no system call.
+/// Decides how a member behaves when disks are full or its files are deleted. It computes MemberState::disk from the
+/// state of the local files and from the peers' reports. It makes no system call.
 ///
 /// A member that is short of space reports that to its peers at once, and then every second. A peer that sends no
 /// report, such as a member running etcd, is assumed to have enough. A healthy cluster therefore sends no reports.
@@ -66,7 +67,7 @@ class DiskMonitor {
   void on_peer_report(raft::NodeId from, DiskSpace space, base::Instant now);
 
   DiskSpace disk_space_of(raft::NodeId id) const;
-  /// Describes the problem, its consequence and the next step for an operator. Empty if there is no problem.
+  /// Describes a lack of disk space, its consequence and the next step for an operator. Empty if there is none.
   std::string explanation() const;
 
  private:

@@ -115,6 +115,8 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
  private:
   void route(std::vector<raft::Message> responses);
   void soft_state_changed(const raft::SoftState& state);
+  /// Updates MemberState::quorum_wait.
+  void measure_quorum_wait(base::Instant now);
   void propose_unsent();
   /// Counts and logs the heartbeats of a leader that has had no tick for this long, if they are late.
   void note_late_heartbeats(base::Duration silence, std::size_t followers);
@@ -136,6 +138,8 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
   raft::NodeId lost_leader_ = raft::kNone;
   base::Instant leader_ended_at_{};  // when the transport reported the end with which the last succession began
   base::Instant last_tick_ = ports_.clock.now();
+  base::Instant quorum_wait_began_ = last_tick_;
+  raft::Index committed_at_last_tick_ = 0;
   std::uint64_t compacted_to_ = 0;
   bool under_floor_ = node_.raw().floor().has_value();
   struct Move {

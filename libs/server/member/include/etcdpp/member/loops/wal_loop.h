@@ -12,6 +12,7 @@
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/mailbox.h>
 #include <etcdpp/base/result.h>
+#include <etcdpp/member/loops/deletion_detector.h>
 #include <etcdpp/raft/types.h>
 #include <etcdpp/repair/promises.h>
 #include <etcdpp/state/disk_space.h>
@@ -53,6 +54,10 @@ class WalLoop {
   WalLoop(std::unique_ptr<wal::Wal> log, StorageAcknowledgements& acknowledgements, SnapshotStorage& snapshots, const base::Clock& clock,
           std::unique_ptr<repair::PromiseFile> promises = nullptr);
 
+  /// Once `detector` has found deleted files, the loop discards its work and acknowledges nothing. A write that fails
+  /// after a deletion is then not an error of step(). Call this before the first step.
+  void stop_on_deletion(DeletionDetector& detector) { deletion_ = &detector; }
+
   /// Takes a MsgStorageAppend.
   void append(raft::Message message);
   /// A snapshot with this index is durable, with its database and .snap file. Its marker is written to the log, and
@@ -92,6 +97,12 @@ class WalLoop {
   /// The same while there is something to sync. Zero if there was nothing for kRest, because then nobody waits for the log.
   base::Duration present_sync() const;
   static constexpr base::Duration kRest = std::chrono::milliseconds(100);
+  /// How long the current step has been writing or syncing, or zero between steps. Threads: any.
+  base::Duration pending_write() const;
+  /// Whether a step took longer than kStall within the last kStallMemory. Threads: any.
+  bool stalled_recently() const { return stalled_recently_.load(std::memory_order_relaxed); }
+  static constexpr base::Duration kStall = std::chrono::milliseconds(500);
+  static constexpr base::Duration kStallMemory = std::chrono::minutes(1);
   wal::Wal& log() { return *log_; }
 
  private:
@@ -105,6 +116,7 @@ class WalLoop {
   };
   using Work = std::variant<raft::Message, Release, Amendment>;
 
+  base::Result<bool> write_queued();
   /// Whether this message must not wait for the next one.
   bool is_awaited(const raft::Message& message);
   /// These return false if the disk has no room for the message.
@@ -123,6 +135,9 @@ class WalLoop {
   SnapshotStorage& snapshots_;
   const base::Clock& clock_;
   base::Mailbox<Work> mailbox_;
+  DeletionDetector* deletion_ = nullptr;
+  std::atomic<base::Instant> step_began_{base::Instant::max()};
+  std::atomic<bool> stalled_recently_{false};
   std::atomic<base::Duration::rep> recent_sync_{0};
   std::atomic<base::Instant> synced_at_{};
   std::atomic<base::Instant> seal_at_;
@@ -138,6 +153,7 @@ class WalLoop {
   raft::Index open_change_ = raft::kNoLimit;
 
   // Only step() uses this.
+  base::Instant stall_remembered_until_{};
   std::vector<Work> taken_;
   std::vector<Work> without_room_;
   /// A marker has overtaken messages that had no room. Their hard states must commit it too.

@@ -58,6 +58,8 @@ class Storage {
   /// The present duration of an fdatasync of the log, or zero if there is nothing to sync. If it grows, long reads of the database
   /// should slow down (LogPace).
   base::Duration present_sync() const;
+  /// See WalLoop::pending_write().
+  base::Duration pending_wal_write() const;
 
  private:
   Parts parts_;
