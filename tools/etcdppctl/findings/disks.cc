@@ -4,6 +4,7 @@
 
 #include "rules.h"
 #include "space.h"
+#include "text/go_text.h"
 
 namespace etcdpp::ctl {
 namespace {
@@ -32,6 +33,12 @@ void diagnose_disk(const MemberAnswer& answer, Findings& found) {
                      {answer.subject()},
                      fmt::format("The disk of {} {}.{} Free space there. The member then goes on by itself.",
                                  answer.title(), fullness, share)});
+  } else if (metrics.wal_write_pending_seconds >= kStalledCommitSeconds) {
+    found.push_back({"disk-stalls",
+                     {answer.subject()},
+                     fmt::format("The disk of {} stalls: a WAL write has been waiting for {} seconds. Check that disk, "
+                                 "and what else uses it.",
+                                 answer.title(), metrics.wal_write_pending_seconds)});
   } else if (metrics.commit_overdue_seconds >= kStalledCommitSeconds) {
     found.push_back({"disk-stalls",
                      {answer.subject()},
@@ -39,6 +46,26 @@ void diagnose_disk(const MemberAnswer& answer, Findings& found) {
                                  "at what else uses it.",
                                  answer.title(), metrics.commit_overdue_seconds)});
   }
+}
+
+Finding deleted_files(const ClusterReport& report, const MemberAnswer& answer) {
+  const std::string file = "rescued-" + hex(answer.member.id()) + ".db";
+  return {"files-deleted",
+          {answer.subject()},
+          fmt::format("The data files of {} were deleted while it was running, so it does not vote or accept writes. "
+                      "Its data may be lost when its process ends. Save a snapshot from it before you stop it.",
+                      answer.title()),
+          {report.command_at({answer.endpoint}).word("snapshot").word("save").word(file).text()}};
+}
+
+/// Only the leader's wait counts, because a follower also waits if nothing but its own disk is slow.
+void diagnose_quorum_wait(const MemberAnswer& answer, Findings& found) {
+  if (!answer.metrics.leads || answer.metrics.quorum_wait_seconds < kStalledCommitSeconds) return;
+  found.push_back({"writes-stalled",
+                   {},
+                   fmt::format("Writes have been waiting for a quorum to store them for {} seconds. Check the disks of "
+                               "the members, and the network between them.",
+                               answer.metrics.quorum_wait_seconds)});
 }
 
 /// The history is offered only if it is most of a database.
@@ -64,7 +91,11 @@ Finding puts_refused(const ClusterReport& report) {
 }  // namespace
 
 void diagnose_disks(const ClusterReport& report, Findings& found) {
-  for (const MemberAnswer& answer : report.members) diagnose_disk(answer, found);
+  for (const MemberAnswer& answer : report.members) {
+    if (answer.files_deleted()) found.push_back(deleted_files(report, answer));
+    diagnose_disk(answer, found);
+    diagnose_quorum_wait(answer, found);
+  }
   if (disks_refuse_puts(report)) found.push_back(puts_refused(report));
 }
 

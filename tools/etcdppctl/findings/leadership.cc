@@ -46,7 +46,8 @@ Finding alone(const MemberAnswer& answer) {
 
 void diagnose_follower(const ClusterReport& report, const MemberAnswer& answer, Findings& found) {
   const bool follows = answer.status ? answer.status->leader() == report.leader() : answer.has_leader();
-  if (!answer.speaks() || follows || answer.metrics.starting || answer.metrics.refilling) return;
+  if (!answer.speaks() || follows || answer.files_deleted() || answer.metrics.starting || answer.metrics.refilling)
+    return;
   const MemberAnswer* const leader = report.find(report.leader());
   found.push_back({"member-cut-off",
                    {answer.subject()},
@@ -70,6 +71,8 @@ void diagnose_leadership(const ClusterReport& report, Findings& found) {
     for (const MemberAnswer& answer : report.members) diagnose_follower(report, answer, found);
     return;
   }
+  // Members without their files do not vote, and have a finding of their own.
+  if (std::ranges::any_of(report.members, &MemberAnswer::files_deleted)) return;
   const auto speaking = static_cast<std::size_t>(std::ranges::count_if(
       report.members, [](const MemberAnswer& answer) { return answer.speaks() && !answer.member.islearner(); }));
   // The others have not been asked, and may have a leader.

@@ -104,7 +104,7 @@ void diagnose_versions(const ClusterReport& report, Findings& found) {
 void diagnose_members(const ClusterReport& report, Findings& found) {
   for (const MemberAnswer& answer : report.members) {
     diagnose_descriptors(answer, found);
-    if (!answer.status) continue;
+    if (!answer.status || answer.files_deleted()) continue;
     diagnose_service(report, answer, found);
     diagnose_progress(report, answer, found);
   }

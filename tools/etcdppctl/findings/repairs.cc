@@ -34,6 +34,7 @@ Finding damaged_files(const MemberAnswer& answer) {
 
 void diagnose_repairs(const ClusterReport& report, Findings& found) {
   for (const MemberAnswer& answer : report.members) {
+    if (answer.files_deleted()) continue;  // the scrub also notices that, but no repair follows
     if (answer.metrics.refilling) {
       found.push_back(running_repair(report, answer));
     } else if (answer.metrics.awaits_repair || answer.metrics.scrub_found_damage) {

@@ -26,6 +26,7 @@ constexpr std::pair<std::string_view, bool ScrapedMetrics::*> kSwitches[] = {
     {"etcdpp_scrub_damaged", &ScrapedMetrics::scrub_found_damage},
     {"etcdpp_repair_waiting", &ScrapedMetrics::awaits_repair},
     {"etcdpp_repair_refilling", &ScrapedMetrics::refilling},
+    {"etcdpp_data_files_deleted", &ScrapedMetrics::files_deleted},
     {"etcdpp_disk_full", &ScrapedMetrics::disk_full},
     {"etcdpp_disk_full_refuses_puts", &ScrapedMetrics::refuses_puts},
 };
@@ -37,6 +38,8 @@ constexpr std::pair<std::string_view, std::int64_t ScrapedMetrics::*> kNumbers[]
     {"etcdpp_archive_lag_seconds", &ScrapedMetrics::archive_lag_seconds},
     {"etcdpp_archive_newest_write_timestamp_seconds", &ScrapedMetrics::archived_seconds},
     {"etcdpp_commit_overdue_seconds", &ScrapedMetrics::commit_overdue_seconds},
+    {"etcdpp_wal_write_pending_seconds", &ScrapedMetrics::wal_write_pending_seconds},
+    {"etcdpp_quorum_wait_seconds", &ScrapedMetrics::quorum_wait_seconds},
     {"etcdpp_repair_received_bytes", &ScrapedMetrics::refilled_bytes},
     {"etcdpp_repair_last_timestamp_seconds", &ScrapedMetrics::last_repair_seconds},
     {"process_open_fds", &ScrapedMetrics::open_descriptors},

@@ -67,6 +67,9 @@ struct ScrapedMetrics {
   std::optional<std::int64_t> disk_free_bytes{};  ///< where the database is
   std::optional<std::int64_t> disk_size_bytes{};
   std::int64_t commit_overdue_seconds = 0;
+  std::int64_t wal_write_pending_seconds = 0;
+  std::int64_t quorum_wait_seconds = 0;
+  bool files_deleted = false;
   std::int64_t open_descriptors = 0;
   std::int64_t max_descriptors = 0;
 

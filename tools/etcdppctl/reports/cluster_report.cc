@@ -7,6 +7,7 @@
 
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/human_bytes.h>
+#include <etcdpp/state/errc.h>
 
 #include "runbook.h"
 #include "text/go_text.h"
@@ -63,6 +64,11 @@ bool MemberAnswer::diverged() const {
   return metrics.diverged || (status && std::ranges::any_of(status->errors(), [](const std::string& text) { return text.contains(kDivergedError); }));
 }
 
+bool MemberAnswer::files_deleted() const {
+  const std::string text = make_error_code(server::Errc::kFilesDeleted).message();
+  return metrics.files_deleted || (status && std::ranges::count(status->errors(), text) != 0);
+}
+
 bool is_about_room(const std::string& error) { return error.starts_with("etcdpp: ") && error.contains("; free space"); }
 
 std::optional<std::string> lack_of_room(const pb::StatusResponse& status) {
@@ -74,7 +80,7 @@ std::optional<std::string> lack_of_room(const pb::StatusResponse& status) {
 bool refuses_puts(const pb::StatusResponse& status) { return lack_of_room(status).value_or("").contains("so the cluster refuses"); }
 
 bool MemberAnswer::serves() const {
-  return status && !member.islearner() && status->leader() != 0 && !diverged() && read_error.value_or("").empty();
+  return status && !member.islearner() && status->leader() != 0 && !diverged() && !files_deleted() && read_error.value_or("").empty();
 }
 
 std::string size_text(std::int64_t bytes) { return base::human_bytes(static_cast<std::uint64_t>(std::max<std::int64_t>(bytes, 0))); }
@@ -127,7 +133,7 @@ std::size_t ClusterReport::voters() const {
 
 std::size_t ClusterReport::answering_voters(std::uint64_t left_out) const {
   return static_cast<std::size_t>(std::ranges::count_if(members, [left_out](const MemberAnswer& answer) {
-    return answer.status && !answer.member.islearner() && answer.member.id() != left_out;
+    return answer.status && !answer.member.islearner() && !answer.files_deleted() && answer.member.id() != left_out;
   }));
 }
 

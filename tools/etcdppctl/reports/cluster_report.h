@@ -45,6 +45,8 @@ struct MemberAnswer : EndpointAnswer {
   bool hidden() const;
   /// It has found that its data differ from those of a majority, and refuses clients.
   bool diverged() const;
+  /// Its WAL or database was deleted while it was running, so it does not vote.
+  bool files_deleted() const;
   /// It votes, and nothing is known that would keep it from carrying out a command.
   bool serves() const;
   /// The members that this one knows, and whether they are learners.

@@ -10,6 +10,7 @@ namespace etcdpp::ctl {
 /// The kinds of findings, in the order in which they are shown: a cause comes before what it may bring about.
 /// docs/operations/troubleshooting.md has each of them.
 inline constexpr auto kFindingIds = std::to_array<std::string_view>({
+    "files-deleted",
     "clock-differs",
 
     "login-needed",
@@ -35,6 +36,7 @@ inline constexpr auto kFindingIds = std::to_array<std::string_view>({
 
     "disk-full",
     "disk-stalls",
+    "writes-stalled",
     "member-damaged",
     "repair-running",
     "few-descriptors",

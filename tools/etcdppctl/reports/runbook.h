@@ -12,13 +12,15 @@ namespace etcdpp::ctl {
 /// package's documentation. findings_test checks that the finding is listed there.
 inline std::string runbook_of(FindingId id) {
   const auto is_one_of = [id](std::initializer_list<FindingId> ids) { return std::ranges::find(ids, id) != ids.end(); };
+  if (is_one_of({"files-deleted"})) return "docs/runbooks/deleted-data-directory.md";
   if (is_one_of({"no-majority", "no-leader"})) return "docs/runbooks/quorum-loss.md";
   if (is_one_of({"member-damaged", "repair-running", "keys-differ", "keys-undecided", "alarm-corrupt"}))
     return "docs/runbooks/data-corruption.md";
   if (is_one_of({"quota-history", "quota-keys", "quota-unexplained", "quota-differs", "quota-free-pages", "fragmented",
                  "alarm-left", "disk-full", "puts-refused"}))
     return "docs/runbooks/database-space-exceeded.md";
-  if (is_one_of({"disk-stalls", "member-behind", "no-read"})) return "docs/runbooks/slow-disks-and-tuning.md";
+  if (is_one_of({"disk-stalls", "writes-stalled", "member-behind", "no-read"}))
+    return "docs/runbooks/slow-disks-and-tuning.md";
   if (is_one_of({"certificate-expires", "certificate-expired", "certificate-wrong-name", "certificate-unsuitable",
                  "certificate-untrusted", "certificate-unusable", "client-certificate-refused"}))
     return "docs/runbooks/certificate-rotation.md";
