@@ -360,7 +360,7 @@ def large_snapshot(who, layout):
         for _ in range(25):
             cluster.succeeds(f"{what}: a put", "put", "large", stdin=LARGE, at=others)
         cluster.start(away)
-        wait_until(f"{what}: it says why", lambda: "no room for the leader's database" in cluster.all[away].log())
+        wait_until(f"{what}: it says why", lambda: "no space for the leader's database" in cluster.all[away].log())
         leader = cluster.leader(others)
         successor = min(set(others) - {leader})
         successor_id = int(cluster.all[successor].call("/v3/maintenance/status", {})["header"]["member_id"])

@@ -13,7 +13,7 @@ std::string seen_from_here(const MemberAnswer& answer) {
   return answer.endpoint.empty() ? "" : fmt::format("at {}, {}", answer.endpoint, answer.error);
 }
 
-/// What the cluster can still bear, if it has a majority.
+/// How many more failures the cluster tolerates, if it has a quorum.
 std::string margin_without(const ClusterReport& report, const MemberAnswer& absent) {
   const auto running = static_cast<std::size_t>(std::ranges::count_if(
       report.members, [&](const MemberAnswer& answer) { return !answer.member.islearner() && report.runs(answer); }));
@@ -38,7 +38,7 @@ Finding lifeless(const ClusterReport& report, const MemberAnswer& answer) {
     signs.push_back(fmt::format("{} reports of its peer URL that {}", other.title(), words_of(reported)));
   }
   if (std::ranges::any_of(report.members, [](const MemberAnswer& other) { return other.metrics.id != 0; }))
-    signs.emplace_back("no member that could be asked has signs of life from it");
+    signs.emplace_back("no reachable member has recently received a message from it");
   const auto finding = [&](FindingId id, std::string_view verdict, std::string_view advice) -> Finding {
     return {id,
             {answer.subject()},
@@ -50,18 +50,19 @@ Finding lifeless(const ClusterReport& report, const MemberAnswer& answer) {
                    "Start it again. If it does not start, the last line of its log says what to do.");
   if (obstacle == Obstacle::kSilent)
     return finding("member-hangs", "may hang",
-                   "Look at its process, its disk and its log: it may be paused, or wait for a majority since its "
-                   "start. If it hangs, restart it. If it is well, check the way to it.");
+                   "Look at its process, its disk and its log: it may be paused, or may still be waiting for a quorum "
+                   "after its start. If it hangs, restart it. If it is healthy, check the network path to it.");
   return finding("member-unreachable", "cannot be reached",
                  "Check its machine, its process and the network. It catches up by itself when it is back.");
 }
 
 Finding out_of_reach(const MemberAnswer& answer, const std::string& sign) {
-  return {"member-out-of-reach",
-          {answer.subject()},
-          fmt::format("{} is out of reach from here: {}. But {}. Check the way from this machine to it, and its "
-                      "--listen-client-urls and --advertise-client-urls.",
-                      answer.title(), seen_from_here(answer), sign)};
+  return {
+      "member-out-of-reach",
+      {answer.subject()},
+      fmt::format("{} is out of reach from here: {}. But {}. Check the network path from this machine to it, and its "
+                  "--listen-client-urls and --advertise-client-urls.",
+                  answer.title(), seen_from_here(answer), sign)};
 }
 
 Finding never_started(const ClusterReport& report, const MemberAnswer& answer) {
@@ -87,7 +88,7 @@ Finding not_serving(const MemberAnswer& answer, const std::string& why) {
       "member-not-serving", {answer.subject()}, fmt::format("{} runs, but does not serve: {}.", answer.title(), why)};
 }
 
-/// Only its page has answered, or it has refused for a reason that is not about access.
+/// Only its /metrics has answered, or it has refused for a reason that is not about access.
 void diagnose_mute_member(const MemberAnswer& answer, Findings& found) {
   if (answer.diverged() || answer.files_deleted() || answer.metrics.refilling || is_about_access(answer.obstacle))
     return;
@@ -123,10 +124,11 @@ void diagnose_absence(const ClusterReport& report, Findings& found) {
       // A member that is cut off itself sees the same.
       if (answer.endpoint.empty() && !report.shows_majority() && !is_refused_to_peers(report, answer)) continue;
       const bool in_majority = !has_metrics && report.answering_voters() < report.needed() && report.shows_majority();
-      found.push_back(in_majority ? out_of_reach(answer, "the cluster has a majority, so it may run")
+      found.push_back(in_majority ? out_of_reach(answer, "the cluster has a quorum, so the member may be running")
                                   : lifeless(report, answer));
     } else if (answer.obstacle == Obstacle::kSilent && !report.shows_majority()) {
-      found.push_back(not_serving(answer, seen_from_here(answer) + ", as if it waited for a majority since its start"));
+      found.push_back(
+          not_serving(answer, seen_from_here(answer) + ", as if it were still waiting for a quorum after its start"));
     } else if (!answer.endpoint.empty() && !is_about_access(answer.obstacle)) {
       found.push_back(out_of_reach(
           answer, listener ? "it runs, and " + listener->title() + " hears it" : "its peer URL shows that it runs"));

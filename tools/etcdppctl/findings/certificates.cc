@@ -30,14 +30,14 @@ std::vector<std::pair<FindingId, std::string>> faults_of(const CertificateFile& 
   if (file.unusable)
     add("certificate-unusable",
         "cannot be used as it is now. The member keeps the last good content until it is restarted. Its log says what "
-        "is wrong, such as a key that does not fit. Correct the file.");
+        "is wrong, such as a key that does not match the certificate. Correct the file.");
   for (const std::string& flaw : file.flaws) {
     if (flaw == "not_yet_valid" && !odd_clock)
-      add("certificate-expired", "has expired, or is not valid yet: it begins in the future. Issue it anew.");
+      add("certificate-expired", "has expired, or is not valid yet: it begins in the future. Issue a new certificate.");
     if (flaw != "not_yet_valid" && flaw != "expired")
-      add("certificate-unsuitable", "is unsuitable: " + words_of_flaw(flaw) +
-                                        ". Open connections go on, but new ones fail, as after a restart. Issue it "
-                                        "anew.");
+      add("certificate-unsuitable",
+          "is unsuitable: " + words_of_flaw(flaw) +
+              ". Open connections keep working, but new ones fail, as after a restart. Issue a new certificate.");
   }
   if (!file.end_seconds) return faults;
   const std::int64_t left = *file.end_seconds - now_seconds, days = left / kSecondsOfDay;

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <etcdpp/state/disk_space.h>
+
 #include "rules.h"
 #include "space.h"
 #include "text/go_text.h"
@@ -9,15 +11,15 @@
 namespace etcdpp::ctl {
 namespace {
 
-/// From then on, the member is not ready.
+/// After this wait, a member also fails its readiness probe.
 constexpr std::int64_t kStalledCommitSeconds = 5;
-/// Less would only refill the reserve of a database.
+/// Compacting a smaller history would free no space beyond the database's reserve.
 constexpr std::int64_t kWorthwhileHistoryBytes = 12 << 20;
 
-/// "is full", with the directory and the consequence if the member has told them. Empty if it has room.
+/// "is full", with the directory and the consequence if the member has reported them. Otherwise empty.
 std::string fullness_of(const MemberAnswer& answer) {
   if (!answer.status) return answer.metrics.disk_full ? "is full" : "";
-  constexpr std::string_view kOwnDisk = "the disk of this member ";
+  constexpr std::string_view kOwnDisk = server::kOwnDiskText;
   const std::string lack = lack_of_room(*answer.status).value_or("");
   return lack.starts_with(kOwnDisk) ? lack.substr(kOwnDisk.size(), lack.find(';') - kOwnDisk.size()) : "";
 }
@@ -31,7 +33,7 @@ void diagnose_disk(const MemberAnswer& answer, Findings& found) {
                                   : "";
     found.push_back({"disk-full",
                      {answer.subject()},
-                     fmt::format("The disk of {} {}.{} Free space there. The member then goes on by itself.",
+                     fmt::format("The disk of {} {}.{} Free space there. The member then resumes automatically.",
                                  answer.title(), fullness, share)});
   } else if (metrics.wal_write_pending_seconds >= kStalledCommitSeconds) {
     found.push_back({"disk-stalls",
@@ -40,11 +42,12 @@ void diagnose_disk(const MemberAnswer& answer, Findings& found) {
                                  "and what else uses it.",
                                  answer.title(), metrics.wal_write_pending_seconds)});
   } else if (metrics.commit_overdue_seconds >= kStalledCommitSeconds) {
-    found.push_back({"disk-stalls",
-                     {answer.subject()},
-                     fmt::format("The disk of {} stalls: a commit has been due for {} seconds. Look at that disk, and "
-                                 "at what else uses it.",
-                                 answer.title(), metrics.commit_overdue_seconds)});
+    found.push_back(
+        {"disk-stalls",
+         {answer.subject()},
+         fmt::format(
+             "The disk of {} stalls: a commit has been due for {} seconds. Check that disk, and what else uses it.",
+             answer.title(), metrics.commit_overdue_seconds)});
   }
 }
 
@@ -70,9 +73,8 @@ void diagnose_quorum_wait(const MemberAnswer& answer, Findings& found) {
 
 /// The history is offered only if it is most of a database.
 Finding puts_refused(const ClusterReport& report) {
-  Finding finding{"puts-refused",
-                  {},
-                  "No majority of the members has room on its disks, so the cluster refuses puts until it has. "};
+  Finding finding{
+      "puts-refused", {}, "No quorum of members has disk space, so the cluster refuses puts until space is freed. "};
   const auto member = std::ranges::find_if(
       report.members, [](const MemberAnswer& answer) { return answer.status && !fullness_of(answer).empty(); });
   if (member != report.members.end()) {

@@ -17,10 +17,11 @@ void diagnose_answering_endpoint(const ClusterReport& report, const EndpointAnsw
                                  "settings of that member.",
                                  answer.endpoint, header.cluster_id(), report.cluster_id)});
   } else if (report.lists_members() && !report.find(header.member_id())) {
-    found.push_back({"removed-member",
-                     {answer.endpoint},
-                     fmt::format("The endpoint {} is of a removed member ({:x}). Stop it, and correct the endpoints.",
-                                 answer.endpoint, header.member_id())});
+    found.push_back(
+        {"removed-member",
+         {answer.endpoint},
+         fmt::format("The endpoint {} belongs to a removed member ({:x}). Stop it, and correct the endpoints.",
+                     answer.endpoint, header.member_id())});
   }
 }
 
@@ -47,7 +48,9 @@ Finding nobody_answers(const ClusterReport& report) {
     what += " Start the members that do not run. If one does not start, the last line of its log says why.";
   if (any(Obstacle::kUnreachable)) what += " Check the machines, the network and the firewalls.";
   if (any(Obstacle::kSilent))
-    what += " A member that accepts connections may hang, or wait for a majority since its start. Its log tells which.";
+    what +=
+        " A member that accepts connections may hang, or may still be waiting for a quorum after its start. Its log "
+        "tells which.";
   if (any(Obstacle::kClosed)) what += " Check whether a proxy is in between, and whether it reaches a member.";
   return {"no-member-answers", endpoints, what};
 }

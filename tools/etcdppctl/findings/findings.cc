@@ -9,7 +9,7 @@
 namespace etcdpp::ctl {
 namespace {
 
-/// The members as far as the pages of the given endpoints name them. This is all that is known if nobody can log in.
+/// The members as far as the metrics of the given endpoints name them. This is all that is known if nobody can log in.
 std::vector<MemberAnswer> members_in_metrics(const std::vector<EndpointAnswer>& given) {
   std::vector<MemberAnswer> members;
   const auto add = [&](std::uint64_t id, const EndpointAnswer& answer) {
@@ -44,13 +44,13 @@ std::vector<Finding> findings_of(const ClusterReport& report) {
   inferred.members = members_in_metrics(report.given);
   inferred.members_inferred = true;
   Findings found = apply_rules(inferred);
-  // A learner does not tell the members, and without them no cluster is known to be well.
+  // A learner does not return the member list, and without them no cluster is known to be well.
   const auto answering =
       std::ranges::find_if(report.given, [](const auto& one) { return one.status || is_lone_learner(one); });
   if (answering != report.given.end()) {
     found.push_back({"members-unknown",
                      {answering->endpoint},
-                     answering->endpoint + " does not tell the members: " +
+                     answering->endpoint + " does not return the member list: " +
                          (answering->status ? answering->list_error : "it is a learner") +
                          ". Give the endpoint of a voting member."});
     std::ranges::stable_sort(found, {}, &Finding::id);

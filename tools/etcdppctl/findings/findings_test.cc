@@ -128,8 +128,8 @@ void certify(Report& report, CertificateFile file) {
 void refuse_puts(Report& report) {
   for (MemberAnswer& answer : report.members) {
     answer.status->add_errors(
-        "etcdpp: the disk of this member is full (/data), and only its reserve is left; no majority of the members has "
-        "room on its disks, so the cluster refuses puts; free space");
+        "etcdpp: the disk of this member is full (/data), and only its reserve is left; no quorum of members has disk "
+        "space, so the cluster refuses puts; free space");
   }
 }
 
@@ -455,7 +455,7 @@ TEST_CASE("findings: the member at fault is named, with the evidence") {
         }).what.starts_with("The clock of m1 is 10m0s ahead of the others"));
   CHECK(first([](Report& r) { fill(r, 900, 900, 100); })
             .what.contains(
-                "Present keys take 100 MB, and the history up to 800 MB. The largest prefix is \"/logs/\" (100 MB)."));
+                "Current keys take 100 MB, and the history up to 800 MB. The largest prefix is \"/logs/\" (100 MB)."));
 }
 
 TEST_CASE("findings: only a member without any sign of life, or with wrong keys, may be replaced") {
@@ -482,7 +482,7 @@ TEST_CASE("findings: what was not checked is said, with the reason") {
     m(r, 3).hash_error = "it is denied";
   }));
   REQUIRE(notes.size() == 4);
-  CHECK(notes[0].ends_with("of m1 are not checked, because its page /metrics cannot be read: HTTP status 404."));
+  CHECK(notes[0].ends_with("of m1 are not checked, because its /metrics cannot be read: HTTP status 404."));
   CHECK(notes[1].contains("of m2 are not checked, because etcd does not report them"));
   CHECK(notes[2].contains("not compared, because it is denied"));
   CHECK(notes[3].starts_with("m3 has repaired itself 24 hours ago."));

@@ -53,12 +53,12 @@ Finding corruption_alarm(const ClusterReport& report, std::uint64_t named) {
   const MemberAnswer* const member = report.find(named);
   Finding finding{"alarm-corrupt", member ? std::vector{member->subject()} : std::vector<std::string>(),
                   fmt::format("The alarm CORRUPT names {}, so the cluster refuses writes. ",
-                              member ? member->title() : "no present member")};
+                              member ? member->title() : "no current member")};
   const base::ShellCommand disarm = report.command().word("alarm").word("disarm");
   // The leader's periodic check believes the leader, so the alarm may name a member whose keys are right.
   if (report.dissent().undecided ||
       std::ranges::any_of(report.members, [&](const MemberAnswer& answer) { return report.has_wrong_keys(answer); })) {
-    finding.what += "See to the members whose keys differ, and run `status` again.";
+    finding.what += "Repair the members whose keys differ, and run `status` again.";
     return finding;
   }
   if (report.hashes_compared()) {

@@ -15,12 +15,13 @@ Finding no_majority(const ClusterReport& report, const std::vector<const MemberA
     return answer->obstacle == Obstacle::kRefused || (answer->endpoint.empty() && is_refused_to_peers(report, *answer));
   });
   return {"no-majority", subjects,
-          fmt::format("The cluster has no majority{}: {} of {} voting members answer, and {} are needed. Nobody can "
-                      "write. {} {}; the cluster then goes on by itself. Only if data directories or machines are lost "
-                      "for good, read `{}`.",
-                      stopped ? "" : ", as far as can be seen from here", report.voters() - missing.size(),
-                      report.voters(), report.needed(), stopped ? "Start" : "Bring back", join_names(subjects),
-                      base::ShellCommand(report.program).word("recover").word("--help").text())};
+          fmt::format(
+              "The cluster has no quorum{}: {} of {} voting members answer, and {} are needed. Nobody can "
+              "write. {} {}; the cluster then recovers automatically. Only if data directories or machines are lost "
+              "for good, read `{}`.",
+              stopped ? "" : ", as far as can be seen from here", report.voters() - missing.size(), report.voters(),
+              report.needed(), stopped ? "Start" : "Bring back", join_names(subjects),
+              base::ShellCommand(report.program).word("recover").word("--help").text())};
 }
 
 /// Without the list of members, the others have not been asked, unless their endpoints were given.

@@ -53,7 +53,7 @@ std::string_view advice_for_link(Obstacle obstacle) {
     case kRefused:
     case kOtherMember:
     case kTlsNotOffered:
-      return "Make its --listen-peer-urls fit that URL, or correct the URL with `member update`. A firewall may "
+      return "Make its --listen-peer-urls match that URL, or correct the URL with `member update`. A firewall may "
              "refuse too.";
     case kUnreachable:
     case kSilent:
@@ -88,7 +88,7 @@ std::string evidence_of(const BrokenLink& link) {
                      vague ? " (" + link.facts.reason + ")" : "");
 }
 
-/// What a link says: a handshake says more than silence, and silence more than no reason.
+/// Ranks how informative a broken link is: a failed handshake first, then a timeout, then an unknown cause.
 int weight_of(const BrokenLink& link) {
   const Obstacle obstacle = link.facts.obstacle;
   return obstacle == Obstacle::kNone ? 0 : obstacle == Obstacle::kClosed ? 1 : is_silence(obstacle) ? 2 : 3;

@@ -73,8 +73,9 @@ void diagnose_member_lists(const ClusterReport& report, Findings& found) {
     if (answer.known_members().value_or(newest) != newest)
       found.push_back({"member-lists-differ",
                        {answer.subject()},
-                       answer.title() + " has another list of members than this one. If it is connected and does not "
-                                        "catch up, stop and replace it, because it counts another majority."});
+                       answer.title() +
+                           " has a member list that differs from the one above. If it is connected and does not "
+                           "catch up, stop and replace it, because it calculates the quorum differently."});
 }
 
 void diagnose_versions(const ClusterReport& report, Findings& found) {

@@ -20,7 +20,7 @@ Finding alarm_left(const ClusterReport& report) {
   return with_commands(
       {"alarm-left", subjects,
        fmt::format("The alarm NOSPACE is still raised, so the cluster refuses writes, although all members "
-                   "{}have room under their quotas. Clear it.",
+                   "{}are below their quotas. Clear it.",
                    all_answer ? "" : "that answer ")},
       {report.command().word("alarm").word("disarm")},
       // The command clears all alarms.
@@ -43,7 +43,8 @@ Finding with_defragmentation(const ClusterReport& report, const SpaceVerdict& ve
   std::optional<std::string> obstacle = report.obstacle_to_room();
   for (const MemberAnswer* answer : verdict.short_of_space) {
     commands.push_back(report.command_at({answer->endpoint}).word("defrag"));
-    if (answer->member.islearner()) obstacle = answer->title() + " is a learner, so promote it, or add it anew";
+    if (answer->member.islearner())
+      obstacle = answer->title() + " is a learner, so promote it, or remove it and add it again";
   }
   if (report.has_alarm(etcdserverpb::NOSPACE)) commands.push_back(report.command().word("alarm").word("disarm"));
   return with_commands(std::move(finding), commands, obstacle);
@@ -67,10 +68,10 @@ Finding short_of_quota(const ClusterReport& report, const SpaceVerdict& verdict)
         finding("quota-free-pages", "Free pages fill", "A defragmentation frees them, and loses nothing."));
   if (const MemberAnswer* other = member_with_larger_quota(report, verdict))
     return finding("quota-differs", "The data fill only",
-                   fmt::format("{} has room with --quota-backend-bytes={}. Start all members with that.",
+                   fmt::format("{} has enough space with --quota-backend-bytes={}. Start all members with that.",
                                other->title(), quota_of(*other)));
   if (verdict.remedy == Remedy::kFewerKeys)
-    return finding("quota-keys", "Present keys fill",
+    return finding("quota-keys", "Current keys fill",
                    "Start the members with a larger --quota-backend-bytes, or delete keys. Then run `status` again.");
   if (verdict.remedy == Remedy::kCompact)
     return with_commands(
@@ -78,9 +79,10 @@ Finding short_of_quota(const ClusterReport& report, const SpaceVerdict& verdict)
                 "If clients need old revisions, start the members with a larger --quota-backend-bytes. "
                 "Otherwise remove the history; --auto-compaction-retention then keeps it short."),
         make_room_commands(report), report.obstacle_to_room());
-  Finding unexplained = finding("quota-unexplained", "Keys or history fill",
-                                "A dry run of `make-room` as root takes the time to tell which. Repeat it without "
-                                "--dry-run if you agree with its steps.");
+  Finding unexplained =
+      finding("quota-unexplained", "Keys or history fill",
+              "A dry run of `make-room` as root measures all keys, and shows which. Repeat it without "
+              "--dry-run if you agree with its steps.");
   return with_commands(std::move(unexplained), {make_room_commands(report).front()}, report.obstacle_to_room());
 }
 

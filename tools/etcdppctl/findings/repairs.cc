@@ -13,7 +13,7 @@ Finding running_repair(const ClusterReport& report, const MemberAnswer& answer) 
                (leader && leader->status ? " of about " + size_text(leader->status->dbsizeinuse()) : "") +
                " have arrived from the leader";
   } else if (report.shows_majority()) {
-    progress = "The leader is to refill it";
+    progress = "It is waiting for the leader's database";
   }
   return {"repair-running",
           {answer.subject()},
@@ -26,7 +26,7 @@ Finding damaged_files(const MemberAnswer& answer) {
   return {"member-damaged",
           {answer.subject()},
           fmt::format("The files of {} are damaged{}. Its log says where, and what to do. Unless --self-repair is off, "
-                      "it repairs itself when the other members are a sound majority. Check its disk.",
+                      "it repairs itself when the other members form a healthy quorum. Check its disk.",
                       answer.title(), answer.metrics.scrub_found_damage ? ", as its scrub has found" : "")};
 }
 

@@ -59,7 +59,7 @@ std::string contents_text(const ClusterReport& report, const MemberAnswer& answe
   if (!report.keys) return "";
   const KeySizes& keys = *report.keys;
   const std::int64_t history = history_bytes(report, answer);
-  std::string text = fmt::format(" Present keys take {}, and the history {}.", size_text(present_bytes(report, answer)),
+  std::string text = fmt::format(" Current keys take {}, and the history {}.", size_text(present_bytes(report, answer)),
                                  history > 0 ? (keys.history_bytes ? "" : "up to ") + size_text(history) : "nothing");
   if (!keys.error.empty())
     text = fmt::format(" The keys could not all be measured ({}){}.", keys.error,

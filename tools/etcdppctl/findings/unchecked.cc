@@ -17,10 +17,10 @@ void note_missing_metrics(const ClusterReport& report, std::vector<std::string>&
   for (const MemberAnswer& answer : report.members) {
     if (!answer.status) continue;
     if (answer.metrics.id == 0) {
-      notes.push_back(fmt::format(
-          "The certificates, the clock and the connections of {} are not checked, because its page /metrics cannot be "
-          "read: {}.",
-          answer.title(), answer.metrics_error));
+      notes.push_back(
+          fmt::format("The certificates, the clock and the connections of {} are not checked, because its /metrics "
+                      "cannot be read: {}.",
+                      answer.title(), answer.metrics_error));
     } else if (!answer.metrics.has_diagnostics) {
       (answer.metrics.program == "etcd" ? of_etcd : older).push_back(answer.title());
     }
@@ -79,8 +79,8 @@ std::vector<std::string> notes_of(const ClusterReport& report) {
   if (!report.lists_members()) {
     if (std::ranges::any_of(report.given, [](const EndpointAnswer& answer) { return answer.metrics.id != 0; }))
       notes.emplace_back(
-          "Keys, alarms and versions are not checked, because no endpoint has told the members. What is said about "
-          "them comes from the pages /metrics of the given endpoints.");
+          "Keys, alarms and versions are not checked, because no endpoint returned the member list. What is said about "
+          "them comes from the metrics of the given endpoints.");
     return notes;
   }
   note_missing_metrics(report, notes);

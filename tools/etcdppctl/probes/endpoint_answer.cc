@@ -58,7 +58,7 @@ Verdict verdict_of_call(const base::Error& error, bool of_login, bool tls, const
     return {kind, std::string(words_of(kind))};
   }
   if (page.obstacle != Obstacle::kNone) return verdict_of_page(page);
-  return {Obstacle::kStranger, "its page /metrics is not that of a member"};
+  return {Obstacle::kStranger, "its /metrics does not come from an etcd member"};
 }
 
 void take_page(EndpointAnswer& answer, const FetchedPage& page) {

@@ -66,7 +66,7 @@ constexpr ObstacleTexts texts_of(Obstacle obstacle) {
     case kLoginWaits:
       return {"login-timed-out", "the login, which needs a quorum, timed out"};
     case kNoGrpc:
-      return {"no-grpc", "its page /metrics answers, but gRPC does not"};
+      return {"no-grpc", "its /metrics answers, but gRPC does not"};
     case kRefusal:
       return {"error", "it answers with an error"};
     case kOther:

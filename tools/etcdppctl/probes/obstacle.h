@@ -40,7 +40,7 @@ enum class Obstacle {
   kLoginRefused,
   kNotPermitted,
   kLoginWaits,  ///< a login needs a majority
-  kNoGrpc,      ///< only its page /metrics answers
+  kNoGrpc,      ///< only its /metrics answers
   kRefusal,     ///< it has answered with another error
 
   kOther,

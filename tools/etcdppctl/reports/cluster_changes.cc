@@ -24,7 +24,7 @@ std::optional<std::string> ClusterReport::obstacle_to_room() const {
   // Its alarm would come back at once.
   for (const MemberAnswer& answer : members)
     if (!answer.status && answer.obstacle != Obstacle::kNotStarted)
-      return answer.title() + " does not answer, which must be mended first";
+      return answer.title() + " does not answer, which must be fixed first";
   return std::nullopt;
 }
 

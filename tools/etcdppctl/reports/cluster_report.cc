@@ -7,6 +7,7 @@
 
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/human_bytes.h>
+#include <etcdpp/state/disk_space.h>
 #include <etcdpp/state/errc.h>
 
 #include "runbook.h"
@@ -69,7 +70,7 @@ bool MemberAnswer::files_deleted() const {
   return metrics.files_deleted || (status && std::ranges::count(status->errors(), text) != 0);
 }
 
-bool is_about_room(const std::string& error) { return error.starts_with("etcdpp: ") && error.contains("; free space"); }
+bool is_about_room(const std::string& error) { return error.starts_with("etcdpp: ") && error.contains(server::kFreeSpaceText); }
 
 std::optional<std::string> lack_of_room(const pb::StatusResponse& status) {
   const auto error = std::ranges::find_if(status.errors(), is_about_room);
@@ -77,7 +78,7 @@ std::optional<std::string> lack_of_room(const pb::StatusResponse& status) {
   return error->substr(error->find(' ') + 1);
 }
 
-bool refuses_puts(const pb::StatusResponse& status) { return lack_of_room(status).value_or("").contains("so the cluster refuses"); }
+bool refuses_puts(const pb::StatusResponse& status) { return lack_of_room(status).value_or("").contains(server::kClusterRefusesText); }
 
 bool MemberAnswer::serves() const {
   return status && !member.islearner() && status->leader() != 0 && !diverged() && !files_deleted() && read_error.value_or("").empty();

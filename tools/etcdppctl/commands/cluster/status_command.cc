@@ -20,7 +20,7 @@ Command status_command() {
           .group = "Cluster maintenance commands",
           .summary = "Shows all members, what is wrong with the cluster, and the commands that fix it",
           .details = "Asks the endpoints for the list of all members, and then each member. The cluster is well if all answer, agree on the\n"
-                     "leader, the members and the time, reach each other, serve a linearizable read, and have room and sound certificates.\n"
+                     "leader, the members and the time, reach each other, serve a linearizable read, and have enough space and valid certificates.\n"
                      "The hashes of databases up to 100 MB are compared, too. If space is short, it reads all keys to tell what takes it.\n"
                      "Nothing is written. Causes come first, and a command that destroys something is offered only if it is shown to be needed.\n\n"
                      "The exit code is 1 if there is something to do.",

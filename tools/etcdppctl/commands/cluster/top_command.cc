@@ -87,7 +87,7 @@ Command top_command() {
                      "SLOW/S    reads and writes that took longer than 128 ms (members of 3.7 or newer)\n"
                      "LOG SYNC  mean time in which the disk has stored new entries\n\n"
                      "SLOWEST REQUESTS are the five kinds of requests with the longest mean time in the last interval.\n\n"
-                     "What it costs: in each interval, each member tells its status and the members, and sends its page /metrics (about 300 kB).\n"
+                     "What it costs: in each interval, each member returns its status, its member list and its metrics (about 300 kB).\n"
                      "One member also sends every key and value that is written, for the prefixes; --prefixes 0 leaves that out. Nothing is\n"
                      "written.",
           .examples = "$ etcdppctl top\n$ etcdppctl top --interval 10s --prefixes 0\n$ etcdppctl top -w json | jq '.members[] | {name, behind}'",

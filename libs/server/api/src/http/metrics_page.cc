@@ -98,7 +98,7 @@ void MetricsPage::collect_server(Families& families) const {
                  std::chrono::duration<double>(state.quorum_wait.load()).count());
   families.gauge("etcdpp_data_files_deleted", "1 if the WAL or the database was deleted while this member was running.", room.files_deleted);
   families.gauge("etcdpp_disk_full", "0 while this member has room; 1 if a disk is full; 2 if only its reserve is left; 3 if it applies nothing.", std::to_underlying(room.own));
-  families.gauge("etcdpp_disk_full_refuses_puts", "1 while no majority of the members has room for puts.", room.refuses_puts);
+  families.gauge("etcdpp_disk_full_refuses_puts", "1 while no quorum of members has disk space for puts.", room.refuses_puts);
   families.counter("etcdpp_state_mismatches_total", "Comparisons in which the data of the members differed.", number(metrics.state_mismatches.value()));
   metrics.promotions.collect(families);
   families.gauge("etcd_server_proposals_applied_total", "Index of the last entry applied.", number(state.applied.load()));

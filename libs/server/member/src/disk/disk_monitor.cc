@@ -25,11 +25,11 @@ std::string_view own_consequence(DiskSpace own) {
   switch (own) {
     case DiskSpace::kEnough:
     case DiskSpace::kDiskFull:
-      return "its files still have some room";
+      return "its files still have preallocated space";
     case DiskSpace::kReserve:
       return "only its reserve is left";
     case DiskSpace::kNone:
-      return "it applies nothing until there is room";
+      return "it applies nothing until space is freed";
   }
   return {};
 }
@@ -39,18 +39,17 @@ std::string explain(DiskStatus status, const LocalDiskState& files, const config
   std::string text;
   if (status.own != DiskSpace::kEnough) {
     const bool of_wal = files.wal > database_space(files, status.own);
-    text = fmt::format("the disk of this member is full ({}{}), and {}; ",
-                       of_wal ? config.effective_wal_dir() : config.effective_data_dir(),
-                       files.snapshot_does_not_fit ? " has no room for the leader's database" : "",
-                       own_consequence(status.own));
+    text = fmt::format(
+        "{}is full ({}{}), and {}", kOwnDiskText, of_wal ? config.effective_wal_dir() : config.effective_data_dir(),
+        files.snapshot_does_not_fit ? " has no space for the leader's database" : "", own_consequence(status.own));
   }
   if (status.refuses_puts)
-    text += fmt::format("no majority of the members has room on its disks, so the cluster refuses {}; ",
+    text += fmt::format("{}no quorum of members has disk space, {} {}", text.empty() ? "" : "; ", kClusterRefusesText,
                         status.refuses_writes ? "all changes" : "puts");
   if (text.empty()) return text;
-  return text + (status.refuses_puts && !status.refuses_writes
-                     ? "free space, or delete keys and run `etcdppctl make-room`"
-                     : "free space");
+  text += kFreeSpaceText;
+  if (status.refuses_puts && !status.refuses_writes) text += ", or delete keys and run `etcdppctl make-room`";
+  return text;
 }
 
 }  // namespace
@@ -113,7 +112,7 @@ void DiskMonitor::publish(DiskStatus status, const LocalDiskState& files) {
     changed = std::exchange(explanation_, text) != text;
   }
   ports_.member.disk = status;
-  if (changed && text.empty() && !status.files_deleted) ports_.logger.info("there is room on the disks again");
+  if (changed && text.empty() && !status.files_deleted) ports_.logger.info("disk space is available again");
   if (changed && !text.empty()) ports_.logger.error("disk full", {{"reason", text}});
   ports_.on_change(status);
 }

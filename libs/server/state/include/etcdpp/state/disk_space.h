@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include <etcdpp/state/errc.h>
 
@@ -17,6 +18,12 @@ enum class DiskSpace : std::uint8_t {
   /// The member cannot store any more raft entries.
   kNone = 3,
 };
+
+/// Parts of the full-disk error in a Status response. Released versions of etcdppctl search for them, so they must not
+/// change.
+inline constexpr std::string_view kOwnDiskText = "the disk of this member ";
+inline constexpr std::string_view kClusterRefusesText = "so the cluster refuses";
+inline constexpr std::string_view kFreeSpaceText = "; free space";
 
 /// What a member can still do, given its own disk space and that of the voters that it is connected to.
 struct alignas(8) DiskStatus {
