@@ -285,7 +285,7 @@ def archive_goes_missing():
 
     gateway.fill_log(70)
     wait_until("a missing disk is counted", lambda: metric("etcdpp_archive_failures_total") > 0, PATIENCE)
-    check("the log says what to do", "the log could not be archived" in member.log() and "is mounted" in member.log(), member.log()[-1000:])
+    check("the log says what to do", "the WAL could not be archived" in member.log() and "is mounted" in member.log(), member.log()[-1000:])
     check_equal("the member serves without its archive", member.ctl("put", "key", "value"), (0, "OK\n"))
     wait_until("a segment waits", lambda: metric("etcdpp_archive_waiting_segments") == 1, PATIENCE)
     os.mkdir(at("small"))

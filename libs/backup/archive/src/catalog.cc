@@ -66,7 +66,7 @@ std::string describe(const RecoveryWindow& window) {
 }
 
 std::string describe(const Gap& gap) {
-  if (!gap.before) return fmt::format("a database with the entries 1 to {} is missing", gap.last_entry);
+  if (!gap.before) return fmt::format("a base snapshot with the entries 1 to {} is missing", gap.last_entry);
   return fmt::format("the entries {} to {} are missing, after revision {} ({})", gap.first_entry, gap.last_entry,
                      gap.before->revision, base::rfc3339(gap.before->wall_milliseconds));
 }

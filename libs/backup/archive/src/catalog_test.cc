@@ -55,7 +55,7 @@ TEST_CASE("archive names: they are those of the format, and no others are ours")
     CHECK_FALSE(parse_item(name));
 }
 
-TEST_CASE("archive outline: its stretches and gaps are what the objects reach and lack") {
+TEST_CASE("archive coverage: its windows and gaps are what the objects reach and lack") {
   for (std::uint64_t seed = 0; seed < 500; ++seed) {
     CAPTURE(seed);
     base::Random random(seed);
@@ -74,7 +74,7 @@ TEST_CASE("archive outline: its stretches and gaps are what the objects reach an
   }
 }
 
-TEST_CASE("archive outline: the retention keeps every later moment, and the newest state") {
+TEST_CASE("archive coverage: the retention keeps every later moment, and the newest state") {
   for (std::uint64_t seed = 0; seed < 500; ++seed) {
     CAPTURE(seed);
     base::Random random(seed);

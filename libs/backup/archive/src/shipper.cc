@@ -20,7 +20,12 @@ void Shipper::note(const Applied& moment) {
   moments_.push_back(moment);
 }
 
-std::vector<Applied> Shipper::waiting() {
+std::vector<Applied> Shipper::waiting() const {
+  const std::lock_guard lock(mutex_);
+  return moments_;
+}
+
+void Shipper::drop_uploaded_moments() {
   const bool has_base_snapshot = ports_.maintenance.has_base_snapshot();
   const std::lock_guard lock(mutex_);
   sent_index_ = tail_->after();
@@ -34,18 +39,18 @@ std::vector<Applied> Shipper::waiting() {
     stats_.newest = newest_sent_;
     stats_.waiting_since.reset();
   }
-  return moments_;
 }
 
 base::Result<bool> Shipper::step() {
   if (!tail_) ETCDPP_TRY(list_folder());
+  drop_uploaded_moments();
   const std::vector<Applied> moments = waiting();
   for (auto next = moments.begin(); next != moments.end();) {
     if (const auto sent = send({next, moments.end()}); !sent) {
       tail_.reset();
       return sent.error();
     }
-    waiting();
+    drop_uploaded_moments();
     next = std::ranges::upper_bound(moments, tail_->after(), {}, &Applied::index);
   }
   return !moments.empty();
@@ -59,16 +64,16 @@ base::Result<> Shipper::list_folder() {
     ETCDPP_ASSIGN(const Coverage coverage, folder.coverage());
     ETCDPP_ASSIGN(const bool is_ours, continues(coverage));
     if (!is_ours) {
-      logger.warn("the archive has writes that this cluster does not have; they stay there, and another life begins",
+      logger.warn("the archive has writes that this cluster does not have; they are kept, and a new timeline starts",
                   {{"directory", folder.address()}, {"archived-revision", coverage.newest()->revision}});
       ended = timeline;
       continue;
     }
     if (std::exchange(timeline_, timeline) != timeline)
-      logger.info("archiving the log", {{"directory", folder.address()}, {"life", id_of(timeline)}});
+      logger.info("archiving the WAL", {{"directory", folder.address()}, {"life", id_of(timeline)}});
     const auto resumption = coverage.resumption(ports_.writer.member_id);
     // If someone emptied the folder while this member ran, go on after the last entry that was sent.
-    go_on_after(resumption ? *resumption : std::max(ports_.beginning(), sent_index_.load()));
+    resume_after(resumption ? *resumption : std::max(ports_.beginning(), sent_index_.load()));
     if (const auto& chunk = coverage.newest_chunk(); chunk && chunk->end.index == tail_->after())
       last_request_ = chunk->request;
     return {};
@@ -91,7 +96,7 @@ base::Result<bool> Shipper::continues(const Coverage& coverage) const {
   return !can_compare || (own.last.index == chunk->end.index && own.request == chunk->request);
 }
 
-void Shipper::go_on_after(std::uint64_t index) {
+void Shipper::resume_after(std::uint64_t index) {
   tail_.emplace(ports_.writer.env, ports_.writer.log_directory, index);
   last_request_ = 0;
   ports_.maintenance.begin(timeline_, index);
@@ -101,7 +106,7 @@ base::Result<> Shipper::send(std::span<const Applied> moments) {
   const std::uint64_t before = tail_->after();
   ETCDPP_ASSIGN(const LogTail::Entries entries, tail_->find(moments, ports_.chunk_bytes));
   ETCDPP_ASSIGN(const auto segments, wal::segments_in(ports_.writer.env, ports_.writer.log_directory));
-  if (entries.after != before) go_on_after(entries.after);
+  if (entries.after != before) resume_after(entries.after);
   if (entries.after != entries.last.index) {
     const Folder folder{ports_.writer, ports_.store, timeline_};
     ETCDPP_ASSIGN(const Item chunk, folder.put_chunk(*tail_, entries, last_request_, moments));
@@ -112,8 +117,8 @@ base::Result<> Shipper::send(std::span<const Applied> moments) {
   const bool purged = segments.front().index > before + 1;
   if (purged) {
     ports_.writer.logger.error(
-        "the archive lacks a part of the log, because it could not be written for too long. It goes on with a new "
-        "database; the revisions between the two are lost, unless another member has archived them",
+        "the archive has a gap, because WAL segments were purged before they could be uploaded. Archiving resumes with "
+        "a new base snapshot. The missing entries cannot be restored unless another member has archived them",
         {{"first-missing-entry", before + 1}, {"last-missing-entry", entries.after}});
   }
   const std::lock_guard lock(mutex_);
@@ -136,12 +141,12 @@ std::size_t Shipper::unarchived_segments() const {
   return segments ? wal::segments_after(*segments, sent_index_).size() - 1 : 0;
 }
 
-std::size_t Shipper::segments_to_keep(std::size_t most) const {
-  if (most == 0) return 0;
+std::size_t Shipper::segments_to_keep(std::size_t max_wals) const {
+  if (max_wals == 0) return 0;
   const auto free = ports_.writer.env.free_space(ports_.writer.log_directory);
-  if (!free || *free < kMinFree) return most;
+  if (!free || *free < kMinFree) return max_wals;
   // The newest segment is not complete, and stays in any case.
-  return std::max(most, std::min(unarchived_segments() + 1, most + kMaxWaiting));
+  return std::max(max_wals, std::min(unarchived_segments() + 1, max_wals + kMaxWaiting));
 }
 
 }  // namespace etcdpp::archive

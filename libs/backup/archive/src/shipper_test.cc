@@ -166,7 +166,7 @@ TEST_CASE("shipper: only committed entries are archived, whatever was replaced i
   }
 }
 
-TEST_CASE("shipper: a log with other entries, or with fewer, begins another life") {
+TEST_CASE("shipper: a log with other entries, or with fewer, begins another timeline") {
   for (const std::uint64_t entries : {3, 10, 15}) {
     Archiving member;
     member.write(10);
@@ -205,10 +205,10 @@ TEST_CASE("shipper: the log waits for an archive that is away, up to a limit") {
   CHECK(member.shipper->unarchived_segments() == 0);
   CHECK(member.shipper->stats().gaps == 1);
   CHECK(member.maintenance->step().error().context == "a database");
-  CHECK_MESSAGE(member.shipper->stats().waiting_since == since, "the pieces after the gap are of no use yet");
+  CHECK_MESSAGE(member.shipper->stats().waiting_since == since, "the chunks after the gap are of no use yet");
 }
 
-TEST_CASE("keeper: small pieces are joined, and keep their moments") {
+TEST_CASE("maintenance: small chunks are joined, and keep their moments") {
   Archiving member;
   const std::int64_t began = member.clock.wall_milliseconds();
   for (int chunk = 0; chunk < 21; ++chunk) {

@@ -15,14 +15,15 @@ namespace {
 
 constexpr base::Duration kIntervalForDirectory = std::chrono::seconds(1);
 constexpr base::Duration kIntervalForBucket = std::chrono::seconds(5);
-constexpr base::Duration kLookForWork = std::chrono::seconds(1);
-constexpr base::Duration kArchiveGlance = std::chrono::milliseconds(20);
-constexpr base::Duration kLongestArchivePause = std::chrono::seconds(8);
-constexpr base::Duration kTellFailureEach = std::chrono::minutes(1);
+constexpr base::Duration kArchiveIdleInterval = std::chrono::seconds(1);
+constexpr base::Duration kArchivePollInterval = std::chrono::milliseconds(20);
+constexpr base::Duration kMaxArchiveBackoff = std::chrono::seconds(8);
+constexpr base::Duration kArchiveWarningInterval = std::chrono::minutes(1);
 constexpr base::Duration kTimeForLastWrites = std::chrono::seconds(2);
 
 base::Duration archive_interval(const config::Config& config) {
-  if (config.wal_archive_interval != base::Duration{}) return std::max(config.wal_archive_interval, kArchiveGlance);
+  if (config.wal_archive_interval != base::Duration{})
+    return std::max(config.wal_archive_interval, kArchivePollInterval);
   return objects::is_in_bucket(config.wal_archive) ? kIntervalForBucket : kIntervalForDirectory;
 }
 
@@ -30,10 +31,9 @@ void log_archive_failure(const Basics& basics, const base::Error& why) {
   const std::string& place = basics.config.wal_archive;
   const bool read_only = why.code == std::errc::read_only_file_system;
   basics.logger.warn(
-      std::string("the log could not be archived; the member goes on, and tries again. ") +
-          (objects::is_in_bucket(place)
-               ? "Check the bucket, and the settings and rights for it"
-               : "Make room in the archive, or check that its disk is mounted and can be written"),
+      std::string("the WAL could not be archived; the member keeps serving, and will retry. ") +
+          (objects::is_in_bucket(place) ? "Check the bucket, the credentials and their permissions"
+                                        : "Check that the archive's disk is mounted, is writable and has free space"),
       {{"archive", place}, {"error", why.message() + (read_only ? config::advice_for_writing(why.code, place) : "")}});
 }
 
@@ -75,7 +75,9 @@ Archiver::Archiver(Member& member, Timelines& timelines, base::Env& env, Target 
           .writer = writer_,
           .store = *target_.for_maintenance,
           .export_database =
-              [this](std::uint64_t least) { return exports_.take(least, [this] { return rest(kArchiveGlance); }); },
+              [this](std::uint64_t min_index) {
+                return exports_.take(min_index, [this] { return sleep(kArchivePollInterval); });
+              },
           .pace = [this](std::size_t) { return pace(); },
           .retention = config::parse_days(member.config().wal_archive_retention).value_or(base::Duration{}),
       }),
@@ -102,8 +104,8 @@ void Archiver::start() {
   for (const auto run : {&Archiver::run_shipper, &Archiver::run_maintenance}) {
     if (const auto started = threads_.start([this, run] { (this->*run)(); }); !started)
       writer_.logger.error(
-          "the log is not archived, since a thread could not be started; look at the limits of threads and memory of "
-          "this process, and start again",
+          "archiving does not work, because a thread could not be started; check the thread and memory limits of this "
+          "process, and restart it",
           {{"error", started.error().message()}});
   }
 }
@@ -118,32 +120,32 @@ void Archiver::stop() {
   threads_.join();
 }
 
-bool Archiver::rest(base::Duration time) {
+bool Archiver::sleep(base::Duration time) {
   std::unique_lock lock(mutex_);
   return !changed_.wait_for(lock, time, [this]() ETCDPP_WITH_LOCK(mutex_) { return stopping_; });
 }
 
 bool Archiver::repeat(const std::function<base::Result<base::Duration>()>& step) {
   base::Duration pause{};
-  base::Instant tell_again{};
+  base::Instant next_warning{};
   while (true) {
     const base::Instant began = writer_.clock.now();
     const base::Result<base::Duration> next = step();
     if (next) {
       if (std::exchange(pause, {}) != base::Duration{})
-        writer_.logger.info("the log is archived again", {{"archive", member_.config().wal_archive}});
-      tell_again = {};
-      if (!rest(*next - (writer_.clock.now() - began))) return true;
+        writer_.logger.info("archiving has resumed", {{"archive", member_.config().wal_archive}});
+      next_warning = {};
+      if (!sleep(*next - (writer_.clock.now() - began))) return true;
       continue;
     }
-    if (!rest({})) return false;
-    if (began >= tell_again) {
-      tell_again = began + kTellFailureEach;
+    if (!sleep({})) return false;
+    if (began >= next_warning) {
+      next_warning = began + kArchiveWarningInterval;
       log_archive_failure(member_.basics(), next.error());
     }
     ++failures_;
-    pause = std::clamp(2 * pause, kLookForWork, kLongestArchivePause);
-    if (!rest(pause)) return false;
+    pause = std::clamp(2 * pause, kArchiveIdleInterval, kMaxArchiveBackoff);
+    if (!sleep(pause)) return false;
   }
 }
 
@@ -154,9 +156,9 @@ void Archiver::run_shipper() {
 
 void Archiver::run_maintenance() {
   const auto step = [this]() -> base::Result<base::Duration> {
-    // The log of a member that has diverged is good, but its database and its revisions are not.
+    // The WAL of a member that has diverged is good, but its database and its revisions are not.
     if (!member_.state().diverged) ETCDPP_TRY(maintenance_.step());
-    return maintenance_.has_base_snapshot() ? kLookForWork : kLookForWork / 10;
+    return maintenance_.has_base_snapshot() ? kArchiveIdleInterval : kArchiveIdleInterval / 10;
   };
   if (repeat(step)) static_cast<void>(step());
 }
@@ -164,15 +166,15 @@ void Archiver::run_maintenance() {
 base::Result<base::Duration> Archiver::ship() {
   const MemberState& state = member_.state();
   // Only a member that has reached its cluster can learn its timeline.
-  if (state.diverged || state.refilling || !(state.published || timelines_.known()) || !present())
-    return kLookForWork / 10;
+  if (state.diverged || state.refilling || !(state.published || timelines_.known()) || !applied_now())
+    return kArchiveIdleInterval / 10;
   note_moment();
   ETCDPP_ASSIGN(const bool sent, shipper_.step());
   if (waiting_segments_ != 0) unarchived_segments();
-  return sent ? interval_ : std::min(interval_, kLookForWork);
+  return sent ? interval_ : std::min(interval_, kArchiveIdleInterval);
 }
 
-std::optional<archive::Applied> Archiver::present() const {
+std::optional<archive::Applied> Archiver::applied_now() const {
   const std::uint64_t term = member_.state().applied_term;
   const mvcc::ViewRef view = member_.storage().views().current();
   if (term == 0 || term != member_.state().applied_term) return std::nullopt;
@@ -185,25 +187,25 @@ void Archiver::note_moment() {
     exports_.begin_early();
   }
   exports_.drop_early(shipper_.stats().newest.value_or(wal::Moment{}).index);
-  if (const auto now = present()) shipper_.note(*now);
+  if (const auto now = applied_now()) shipper_.note(*now);
 }
 
 base::Result<archive::Applied> Archiver::caught_up(std::uint64_t wanted) {
   for (bool confirmed = false;;) {
-    if (const auto now = present(); now && (confirmed || now->index >= wanted)) return *now;
+    if (const auto now = applied_now(); now && (confirmed || now->index >= wanted)) return *now;
     const auto answer = std::make_shared<std::atomic<std::optional<bool>>>();
     member_.cluster().read_indexer().request([answer](const base::Result<>& read) { *answer = read.has_value(); },
                                              member_.tasks(), writer_.clock.now() + member_.config().request_timeout());
     member_.wake_core();
     do {
-      if (!rest(kArchiveGlance)) return base::Error(Errc::kStopped);
+      if (!sleep(kArchivePollInterval)) return base::Error(Errc::kStopped);
     } while (!answer->load());
     confirmed = *answer->load();
   }
 }
 
 base::Result<> Archiver::pace() {
-  if (log_.is_slow(member_.storage().present_sync())) rest(kArchiveGlance);
+  if (log_.is_slow(member_.storage().present_sync())) sleep(kArchivePollInterval);
   if (writer_.clock.now() >= target_.deadline->load()) return base::Error(Errc::kStopped);
   return exports_.check_growth();
 }
@@ -222,11 +224,11 @@ void Archiver::collect(Families& families) const {
                  static_cast<double>(newest.index));
   families.gauge("etcdpp_archive_interval_seconds", "The effective value of --wal-archive-interval.",
                  std::chrono::duration<double>(interval_).count());
-  families.counter("etcdpp_archive_segments_total", "Segments of the log copied into --wal-archive.",
+  families.counter("etcdpp_archive_segments_total", "WAL segments copied into --wal-archive.",
                    static_cast<double>(stats.segments));
   families.counter("etcdpp_archive_failures_total", "Attempts to write to --wal-archive that failed.",
                    static_cast<double>(failures_));
-  families.counter("etcdpp_archive_gaps_total", "Times that the log was deleted before it could be archived.",
+  families.counter("etcdpp_archive_gaps_total", "Times that WAL segments were deleted before they could be archived.",
                    static_cast<double>(stats.gaps));
   families.gauge("etcdpp_archive_waiting_segments", "Complete segments that are not archived yet.",
                  static_cast<double>(waiting_segments_));

@@ -23,13 +23,13 @@
 
 namespace etcdpp::server {
 
-/// Runs the archive::Shipper and the archive::Maintenance of a member, each in a thread of its own with a low priority.
-/// An error is logged and counted, and the work is tried again after a pause.
+/// Archives a member's WAL (--wal-archive). It runs archive::Shipper and archive::Maintenance in separate low-priority
+/// threads. Errors are logged, counted and retried, and never stop the member.
 ///
-/// Threads: construct it before the member's threads run. start() and stop() by the owner, everything else in any.
+/// Threads: construct it before the member's threads run. The owner calls start() and stop(); the rest is thread-safe.
 class Archiver {
  public:
-  /// What the flags and the environment name. Nothing is contacted for it.
+  /// The store and the encryption keys that the settings select. Opening it sends no request.
   struct Target {
     static base::Result<Target> open(const config::Config& config, base::Env& env, const base::Clock& clock,
                                      base::Logger& logger);
@@ -37,7 +37,7 @@ class Archiver {
     std::vector<packing::Recipient> recipients{};
     std::unique_ptr<objects::Store> for_shipper{};
     std::unique_ptr<objects::Store> for_maintenance{};
-    /// From then on, the stores cancel their work.
+    /// The stores cancel their requests after this time. stop() sets it.
     std::shared_ptr<std::atomic<base::Instant>> deadline{};
   };
 
@@ -50,10 +50,10 @@ class Archiver {
   /// Gives the last writes a few seconds to reach the archive.
   void stop();
 
-  /// Remembers what is applied now. A tick calls this once per second, so that no archive that hangs can hold it up.
+  /// Records the applied index and the time. The member calls this once per second, even while an upload hangs.
   void note_moment();
-  std::size_t segments_to_keep(std::size_t most) const { return shipper_.segments_to_keep(most); }
-  /// The metrics show the last result, so that they do not wait for the disk.
+  std::size_t segments_to_keep(std::size_t max_wals) const { return shipper_.segments_to_keep(max_wals); }
+  /// Counts the WAL segments that wait for upload. The metrics use the last result, so a scrape needs no disk access.
   std::size_t unarchived_segments() { return waiting_segments_ = shipper_.unarchived_segments(); }
   void collect(Families& families) const;
 
@@ -64,10 +64,10 @@ class Archiver {
   void run_maintenance();
   base::Result<base::Duration> ship();
   /// Returns false after stop().
-  bool rest(base::Duration time);
+  bool sleep(base::Duration time);
 
-  /// Empty at the start, and for an instant when the term changes.
-  std::optional<archive::Applied> present() const;
+  /// The applied state. It is empty during startup, and briefly when the term changes.
+  std::optional<archive::Applied> applied_now() const;
   base::Result<archive::Applied> caught_up(std::uint64_t wanted);
   base::Result<> pace();
 
@@ -82,7 +82,8 @@ class Archiver {
   LogPace log_;
   std::atomic<std::uint64_t> failures_{0};
   std::atomic<std::size_t> waiting_segments_{0};
-  /// mvcc::View::store of the last moment, and the first entry that this store was seen with.
+  /// The identity of the current database, which a raft snapshot replaces, and its applied index when it was first
+  /// seen.
   std::atomic<std::uint64_t> store_;
   std::atomic<std::uint64_t> store_began_at_;
 

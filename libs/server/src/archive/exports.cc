@@ -61,27 +61,28 @@ void ArchiveExports::drop_early(std::uint64_t archived_index) {
   if ((index && *index <= archived_index) || clock_.now() > early_->asked_at + kMaxEarlyExportAge) early_.reset();
 }
 
-base::Result<archive::Maintenance::Exported> ArchiveExports::take(std::uint64_t least,
-                                                                  const std::function<bool()>& rest) {
+base::Result<archive::Maintenance::Exported> ArchiveExports::take(std::uint64_t min_index,
+                                                                  const std::function<bool()>& sleep) {
   const backend::Sizes sizes = storage_.sizes();
-  most_unused_bytes_ = unused_bytes(sizes) + std::max(kGrowthForExport, sizes.live);
+  max_unused_bytes_ = unused_bytes(sizes) + std::max(kGrowthForExport, sizes.live);
   std::shared_ptr<Pending> pending;
   {
     const std::lock_guard lock(mutex_);
     pending.swap(early_);
   }
-  if (!pending || pending->index() < least) pending = ask();
+  if (!pending || pending->index() < min_index) pending = ask();
   do {
     const std::lock_guard lock(pending->mutex);
     if (pending->result) return *std::move(pending->result);
-  } while (rest());
+  } while (sleep());
   return base::Error(Errc::kStopped);
 }
 
 base::Result<> ArchiveExports::check_growth() const {
-  if (unused_bytes(storage_.sizes()) <= most_unused_bytes_) return {};
-  return base::Error(std::make_error_code(std::errc::file_too_large),
-                     "the archive is too slow for the database, whose file grows while it is sent");
+  if (unused_bytes(storage_.sizes()) <= max_unused_bytes_) return {};
+  return base::Error(
+      std::make_error_code(std::errc::file_too_large),
+      "the upload of a base snapshot was cancelled, because it took so long that the database file grew too much");
 }
 
 }  // namespace etcdpp::server

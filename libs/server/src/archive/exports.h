@@ -14,10 +14,10 @@
 
 namespace etcdpp::server {
 
-/// Begins the exports of the database for an archive.
+/// Opens consistent views of the database (exports), from which the archive's base snapshots are written.
 ///
-/// A database serves only the moments after it. So an *early* export begins when the member opens or has replaced its
-/// database, before the archive has found out whether it needs one. The database grows while that lasts.
+/// A base snapshot cannot restore anything older than itself. So an *early* export is opened as soon as the member
+/// starts or replaces its database, in case the archive needs it. The database file grows while an export is open.
 ///
 /// Threads: construct it before the member's threads run; then any.
 class ArchiveExports {
@@ -26,15 +26,15 @@ class ArchiveExports {
 
   /// Replaces the early export by one that begins with the next commit.
   void begin_early();
-  /// Gives up the early export if the archive has reached it, or has hung for too long.
+  /// Closes the early export once the archive can restore its state, or after a minute.
   void drop_early(std::uint64_t archived_index);
-  /// An export that has applied at least `least`. While it waits, it calls `rest`, which returns false to give up.
-  base::Result<archive::Maintenance::Exported> take(std::uint64_t least, const std::function<bool()>& rest);
+  /// Returns an export that includes the entry `min_index`. It waits by calling `sleep`, which returns false to cancel.
+  base::Result<archive::Maintenance::Exported> take(std::uint64_t min_index, const std::function<bool()>& sleep);
   /// Fails if the export from take() must end, because the pages that it holds have made the file too large.
   base::Result<> check_growth() const;
 
  private:
-  /// If the member stops, it may never get a result.
+  /// A requested export. `result` may stay empty if the member stops.
   struct Pending {
     base::Instant asked_at{};
     std::mutex mutex;
@@ -48,7 +48,7 @@ class ArchiveExports {
 
   const Storage storage_;
   const base::Clock& clock_;
-  std::atomic<std::uint64_t> most_unused_bytes_{0};
+  std::atomic<std::uint64_t> max_unused_bytes_{0};
   std::mutex mutex_;
   std::shared_ptr<Pending> early_ ETCDPP_GUARDED_BY(mutex_);
 };

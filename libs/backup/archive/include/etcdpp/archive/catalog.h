@@ -9,28 +9,28 @@
 
 namespace etcdpp::archive {
 
-/// What a restore needs: a database whose index is at most `from`, and the entries after it up to `to`.
+/// What a restore needs: a base snapshot at or before the raft index `from`, and the entries after it up to `to`.
 struct Span {
   std::uint64_t from = 0;
   std::uint64_t to = 0;
 };
 
-/// All objects of one timeline, and which of them a restore needs. It is pure.
+/// The objects of one timeline. It selects those that a restore needs, and does no I/O.
 struct Catalog {
   Timeline timeline;
-  /// In the order of their names.
+  /// Sorted by the index of their last entry.
   std::vector<Item> items{};
 
   Coverage coverage() const;
 
-  /// The span that has the entry which made this revision. If the archive cannot reach it, the span has what is
-  /// around it, because other files may have the rest.
+  /// The span that contains the entry which created this revision. If the archive lacks that entry, the span covers its
+  /// neighbors, because a data directory may supply the missing part.
   Span span_of(std::int64_t revision) const;
-  /// The newest database whose index is at most `index`.
+  /// The newest base snapshot whose index is at most `index`.
   std::optional<Item> snapshot_for(std::uint64_t index) const;
-  /// The chunk that has the entry after `index` and reaches furthest.
+  /// Of the WAL chunks that contain the entry after `index`, the one that ends last.
   std::optional<Item> chunk_after(std::uint64_t index) const;
-  /// The lowest index above `index` after which a chunk begins.
+  /// The lowest Item::after above `index`. The archived WAL resumes there after a gap.
   std::optional<std::uint64_t> next_log_after(std::uint64_t index) const;
 };
 

@@ -9,13 +9,13 @@
 
 namespace etcdpp::archive {
 
-/// States that follow each other, each of which can be restored.
+/// A range of consecutive states, all of which can be restored.
 struct RecoveryWindow {
   wal::Moment first;
   wal::Moment last;
 };
 
-/// Entries that no chunk has, and the states around them that can be restored.
+/// A range of entries that is missing from the archive, and the nearest restorable states on each side.
 struct Gap {
   std::uint64_t first_entry = 0;
   std::uint64_t last_entry = 0;
@@ -23,38 +23,39 @@ struct Gap {
   std::optional<wal::Moment> after;
 };
 
-/// What the objects of one timeline add up to. It is pure, and its size does not grow with the number of chunks.
+/// Computes which states can be restored from the objects of one timeline. It does no I/O, and stores adjacent WAL
+/// chunks as one range, so it stays small.
 ///
-/// All members apply the same log, so a restore can combine databases and log chunks from different members. Chunks
-/// that begin with the first entry need no database.
+/// All members apply the same entries, so a restore can combine base snapshots and chunks from different members.
 class Coverage {
  public:
   explicit Coverage(const Timeline& timeline) : timeline_(timeline) {}
   /// Items must come in the order of their names.
   void add(const Item& item);
 
-  /// The states from which a restore can begin, in order.
+  /// The states from which a restore can start, in order: the base snapshots, and the empty database (index 0) if the
+  /// chunks begin with the cluster's first entry.
   std::vector<wal::Moment> starting_points() const;
   std::vector<RecoveryWindow> windows() const;
-  /// What lies between the windows, and between the last one and newer chunks.
+  /// The gaps between the recovery windows, and the gap after the last window if there are newer chunks.
   std::vector<Gap> gaps() const;
 
-  /// The highest state that any object names.
+  /// The newest state in any object, even if it cannot be restored.
   std::optional<wal::Moment> newest() const;
   const std::optional<Item>& newest_chunk() const { return newest_chunk_; }
   std::optional<Item> newest_snapshot() const;
-  /// How much a restore of the newest state reads after its database. Each chunk counts with at least 64 KiB.
+  /// The amount of WAL after the newest base snapshot. A chunk counts as at least 64 KiB, for the cost of its request.
   std::uint64_t bytes_since_snapshot() const { return bytes_since_snapshot_; }
 
-  /// The entry after which this member goes on: the end of the unbroken log that has its newest chunk. So it repeats
-  /// nothing that others have sent, and may fill a gap that they have left.
+  /// The index after which this member should resume uploading: the end of the contiguous WAL that contains its newest
+  /// chunk. It then skips what other members have uploaded, but fills a gap that they have left.
   std::optional<std::uint64_t> resumption(std::uint64_t member_id) const;
 
   /// The index of the newest database that is not later than `time`, or 0. No later moment needs what is before it.
   std::uint64_t needed_from(std::int64_t time) const;
 
  private:
-  /// Chunks without a gap.
+  /// A range of entries that chunks cover without a gap.
   struct Run {
     std::uint64_t after;
     wal::Moment last;

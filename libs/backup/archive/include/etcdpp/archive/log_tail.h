@@ -15,43 +15,43 @@
 
 namespace etcdpp::archive {
 
-/// A moment, and the term of its entry. The term is 0 if it is not known.
+/// A moment (the index and revision that a member had applied at some time) with its raft term, or 0 if unknown.
 struct Applied : wal::Moment {
   std::uint64_t term = 0;
 };
 
-/// Reads the committed entries of a log that a member is writing.
+/// Reads the committed entries from the WAL of a running member.
 ///
-/// A log also has entries that were replaced later, or may still be. But an entry that was applied is committed and
-/// synced, and by raft's log matching, so is all that led to it when it was written. So a first pass looks for such an
-/// entry and notes the terms before it, and a second one delivers the entries with these terms.
+/// A WAL also contains uncommitted entries, which a later leader may overwrite. An applied entry is committed, and by
+/// raft's Log Matching Property so are its predecessors. So find() locates an applied entry and records the terms of
+/// its predecessors, and read() then delivers only the entries with those terms.
 ///
 /// Threads: one. Memory: the largest entry. Errors: those of wal::SegmentReader.
 class LogTail {
  public:
-  /// The next entry is the one after `after`.
+  /// Reading starts at the index `after` + 1.
   LogTail(base::Env& env, std::string directory, std::uint64_t after)
       : env_(&env), directory_(std::move(directory)), after_(after) {}
   std::uint64_t after() const { return after_; }
 
-  /// Committed entries without a gap. There are none if `after` is `last.index`.
+  /// A range of consecutive committed entries. It is empty if `after` equals `last.index`.
   struct Entries {
-    /// This is above after() if the log lacks entries, because they were purged or came in a snapshot.
+    /// The index before the range. It exceeds LogTail::after() if entries were purged or replaced by a raft snapshot.
     std::uint64_t after = 0;
     Applied last{};
     /// The id of the request in the last entry, or 0.
     std::uint64_t request = 0;
     std::uint64_t bytes = 0;
-    /// The first index of each term, and that term.
+    /// Maps the first index of each term to that term.
     std::map<std::uint64_t, std::uint64_t> terms{};
 
-    /// It is 0 before the first entry.
+    /// Returns 0 for an index before the range.
     std::uint64_t term_of(std::uint64_t index) const;
   };
-  /// Finds the entries up to one of `ends`, which ascend from above after(): the first at which they have
-  /// `enough_bytes`, or the last before a gap. The member must have applied the last of them.
+  /// Finds the next range. `ends` lists applied entries above after(), in ascending order. The range ends at the first
+  /// of them that gives it `enough_bytes`, or else at the last one that the WAL reaches without a gap.
   base::Result<Entries> find(std::span<const Applied> ends, std::uint64_t enough_bytes) const;
-  /// Visits these entries, each as the data of its record, and moves past them.
+  /// Passes each encoded entry of the range to `visit`, and advances after() to the end of the range.
   base::Result<> read(const Entries& entries, const std::function<base::Result<>(base::BytesView entry)>& visit);
 
  private:

@@ -11,39 +11,39 @@
 
 namespace etcdpp::archive {
 
-/// An object of an archive, as its name describes it (docs/formats/archive.md). A member cannot decrypt what it has
-/// written, so the names tell all that it needs. They tell nothing of keys or values.
+/// An object of an archive, as described by its name (docs/formats/archive.md). A member can neither read nor decrypt
+/// the archive, so it bases every decision on these names. They reveal no keys or values.
 struct Item {
-  /// A chunk has the committed entries after `after`, up to `end`.
+  /// A base snapshot is a copy of the database. A WAL chunk contains the committed entries in (`after`, `end.index`].
   enum class Kind { kBaseSnapshot, kChunk };
   Kind kind = Kind::kBaseSnapshot;
-  /// The state that it has, or leads to.
+  /// The index and revision after the object's last entry, and the time at which the member had reached them.
   wal::Moment end{};
   std::uint64_t member_id = 0;
   /// A random number of the process that has written it.
   std::uint64_t writer = 0;
-  /// The size of the plain database, or about that of the entries.
+  /// The uncompressed size. It is approximate for a chunk.
   std::uint64_t bytes = 0;
   bool encrypted = false;
 
-  // Only a chunk has these. The id of a request tells two histories apart; it is 0 if there is none, or it is not
-  // known.
+  // Only chunks have these fields. Request IDs distinguish entries of different histories that have the same index and
+  // term. An ID is 0 if it is unknown, or if the entry is not a client request.
   std::uint64_t after = 0;
   std::uint64_t request_before = 0;  ///< of the entry `after`
   std::uint64_t term = 0;            ///< of the last entry
   std::uint64_t request = 0;         ///< of the last entry
 
-  // A Reader adds these.
+  // These are not in the name. Reader sets them to the number of the object's store, and its compressed size.
   std::size_t store = 0;
   std::uint64_t stored_bytes = 0;
 
   bool is_chunk() const { return kind == Kind::kChunk; }
-  /// Whether it has the entry after `index`.
+  /// Whether this is a chunk that contains the entry `index` + 1.
   bool continues(std::uint64_t index) const { return is_chunk() && after <= index && index < end.index; }
   friend bool operator==(const Item&, const Item&) = default;
 };
 
-// These functions are pure. A parser accepts any text, and returns something only for what its counterpart writes.
+// The parsers accept any input, and return a value only for a name that folder_of() or name_of() can produce.
 
 std::string folder_of(const Timeline& timeline);
 std::optional<Timeline> parse_timeline(std::string_view folder);
@@ -56,7 +56,7 @@ inline std::string path_of(const Timeline& timeline, const Item& item) {
   return folder_of(timeline) + "/" + name_of(item);
 }
 
-/// What operators call a timeline.
+/// The ID that `archive list` shows and `--timeline` accepts.
 std::string id_of(const Timeline& timeline);
 
 }  // namespace etcdpp::archive

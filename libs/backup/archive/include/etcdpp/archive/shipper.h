@@ -15,63 +15,65 @@
 
 namespace etcdpp::archive {
 
-/// Sends the entries that a member has applied into its archive, as chunks.
+/// Uploads the entries that a member has applied to its archive, as WAL chunks.
 ///
-/// Nobody waits for it, and it buffers no entries: they stay in the log, up to a limit (segments_to_keep()). At first,
-/// and after each error, it lists its timeline's folder to learn where to go on. If that has entries which the cluster
-/// does not have, the cluster was rolled back, and begins another timeline.
+/// Writes never wait for it. Entries stay in the WAL until they are uploaded, up to a limit (segments_to_keep()). At
+/// startup and after each error, it lists the timeline's folder to find out where to resume. If the folder contains
+/// entries that the cluster lacks, the cluster was rolled back, and a new timeline starts.
 ///
-/// Threads: step() in one; the rest in any.
+/// Threads: one thread calls step(). Any thread may call the other functions.
 class Shipper {
  public:
   struct Ports {
     const Writer& writer;
     objects::Store& store;
     Maintenance& maintenance;
-    /// The timeline of the cluster. It must be a later one than `ended`.
+    /// Returns the cluster's timeline. If `ended` is set, the result must be a later timeline.
     std::function<Timeline(const std::optional<Timeline>& ended)> timeline;
-    /// What the member has applied now. If that is before `wanted`, it first catches up with the leader.
+    /// Returns the member's applied state. If its index is below `wanted`, the member first catches up with the leader.
     std::function<base::Result<Applied>(std::uint64_t wanted)> applied;
-    /// The entry after which the log of an empty folder begins.
+    /// Returns the index after which uploading starts if the folder is empty.
     std::function<std::uint64_t()> beginning;
-    /// A chunk ends at the first moment at which it has this size.
+    /// The target size of a chunk. Chunks can be larger, because they end only at an index that was passed to note().
     std::uint64_t chunk_bytes = 32U << 20;
   };
   explicit Shipper(Ports ports) : ports_(std::move(ports)) {}
 
-  /// Remembers what the member has applied at this time, if that has changed. While the archive cannot be written, the
-  /// moments of about a day stay in memory, and then every second one of them.
+  /// Records a moment: the state that the member has applied, and the current time. Point-in-time recovery depends on
+  /// these records. If a day's worth of them is waiting for upload, every second one is dropped.
   void note(const Applied& moment);
-  /// Sends everything up to the last moment. Returns false, without any request, if there was nothing to send.
+  /// Uploads all entries up to the last recorded moment. Returns false if there was nothing to upload.
   base::Result<bool> step();
+  /// The moments whose entries are not uploaded yet.
+  std::vector<Applied> waiting() const;
 
   struct Stats {
     /// The time of the oldest moment that cannot be restored yet.
     std::optional<std::int64_t> waiting_since{};
-    /// The newest moment that can.
+    /// The newest moment that can be restored.
     std::optional<wal::Moment> newest{};
     std::uint64_t segments = 0;
-    /// How often the log was purged before it was sent.
+    /// How often entries were purged from the WAL before they were uploaded.
     std::uint64_t gaps = 0;
   };
   Stats stats() const;
 
   /// The number of complete segments with entries that are not sent yet.
   std::size_t unarchived_segments() const;
-  /// The number of segments that a purge must leave, although `most` are enough for the log. Those that are not sent
-  /// yet stay, up to kMaxWaiting more, and none if the disk of the log has less than kMinFree left. 0 means all.
-  std::size_t segments_to_keep(std::size_t most) const;
+  /// The number of WAL segments that a purge must keep, or 0 for all. Up to kMaxWaiting unarchived segments are kept
+  /// beyond `max_wals`, unless the WAL's disk has less than kMinFree bytes free.
+  std::size_t segments_to_keep(std::size_t max_wals) const;
   static constexpr std::size_t kMaxWaiting = 16;
   static constexpr std::uint64_t kMinFree = 1U << 30;
 
  private:
   base::Result<> list_folder();
-  /// Whether the history of this member has the newest state of the folder.
+  /// Whether the newest archived state is part of this member's history.
   base::Result<bool> continues(const Coverage& coverage) const;
   base::Result<> send(std::span<const Applied> moments);
-  void go_on_after(std::uint64_t index);
-  /// Forgets the moments up to the tail, and returns the others.
-  std::vector<Applied> waiting();
+  void resume_after(std::uint64_t index);
+  /// Drops the moments whose entries are uploaded, and updates the statistics.
+  void drop_uploaded_moments();
 
   const Ports ports_;
 
@@ -79,11 +81,11 @@ class Shipper {
   std::vector<Applied> moments_ ETCDPP_GUARDED_BY(mutex_);
   std::uint64_t noted_index_ ETCDPP_GUARDED_BY(mutex_) = 0;
   std::optional<wal::Moment> newest_sent_ ETCDPP_GUARDED_BY(mutex_);
-  /// `newest` and `waiting_since` as they were when the Maintenance last had a beginning.
+  /// `newest` and `waiting_since` advance only while Maintenance confirms that uploaded chunks can be restored.
   Stats stats_ ETCDPP_GUARDED_BY(mutex_);
   std::atomic<std::uint64_t> sent_index_{0};
 
-  // Only step() uses these. The tail is empty until the next survey.
+  // Only step() uses these. An empty `tail_` means that the folder must be listed first.
   Timeline timeline_;
   std::optional<LogTail> tail_;
   std::uint64_t last_request_ = 0;

@@ -10,9 +10,8 @@
 
 namespace etcdpp::archive {
 
-/// One history of a cluster. The ids of a cluster come from its flags, so they stay when it is emptied, restored or
-/// rolled back. Its timeline then changes, and each timeline has its own folder in an archive. A later timeline
-/// compares greater.
+/// One continuous history of a cluster, with its own folder in an archive. A cluster starts a new timeline when it is
+/// wiped, restored or rolled back, even if it keeps its cluster ID. A later timeline compares greater.
 struct Timeline {
   std::int64_t began_milliseconds = 0;  ///< since 1970
   std::uint64_t cluster_id = 0;
@@ -20,9 +19,9 @@ struct Timeline {
   friend auto operator<=>(const Timeline&, const Timeline&) = default;
 };
 
-/// The timeline that a data directory remembers in `member/LIFE`. A damaged file counts as none.
+/// Reads the timeline of a data directory from `member/LIFE`. Returns nothing if that file is missing or corrupt.
 std::optional<Timeline> read_timeline(base::Env& env, const std::string& data_dir);
-/// It is durable when this returns.
+/// Replaces `member/LIFE` atomically and durably.
 base::Result<> write_timeline(base::Env& env, const std::string& data_dir, const Timeline& timeline);
 
 }  // namespace etcdpp::archive

@@ -16,7 +16,7 @@
 
 namespace etcdpp::archive {
 
-/// The member that adds to an archive. Shipper and Maintenance share this.
+/// The identity and settings of an archiving member. Shipper and Maintenance share them.
 struct Writer {
   base::Env& env;
   const base::Clock& clock;
@@ -28,22 +28,22 @@ struct Writer {
   std::vector<packing::Recipient> recipients{};
 };
 
-/// The folder of one timeline, as a member uses it. Threads: that of the store. Errors: those of the store and the
-/// sources.
+/// Lists and uploads the objects of one timeline. Threads: one at a time. Errors: those of the store, the WAL and the
+/// database.
 struct Folder {
   const Writer& writer;
   objects::Store& store;
   Timeline timeline;
 
   std::string address() const { return store.address(folder_of(timeline)); }
-  /// Objects with other names are left out.
+  /// Visits the base snapshots and WAL chunks, and skips all other objects.
   base::Result<> list(const std::function<base::Result<>(const Item&)>& visit) const;
   base::Result<Coverage> coverage() const;
 
-  /// Sends the entries that `tail` has found, with those of `moments` that are among them.
+  /// Uploads `entries` as a WAL chunk, together with those `moments` that fall within it.
   base::Result<Item> put_chunk(LogTail& tail, const LogTail::Entries& entries, std::uint64_t request_before,
                                std::span<const Applied> moments) const;
-  /// Sends a database in the format of `snapshot save`. `time` is when the export began.
+  /// Uploads a base snapshot in the format of `snapshot save`. `time` is when the export began.
   base::Result<Item> put_snapshot(exchange::Export& source, std::int64_t time,
                                   const exchange::Export::Pace& pace) const;
 };
