@@ -54,7 +54,7 @@ Ending serve(Process& process, const server::ServiceManager::Options& service, c
     if (!result) {
       const base::Error& error = result.error();
       const bool refused = error.code == std::errc::invalid_argument;
-      std::_Exit(complain(process.command, refused ? error.context : error.message()).exit_code);
+      std::_Exit(complain(process.command, refused ? error.details() : error.message()).exit_code);
     }
     manager.ready("Serving clients on " + process.flags.text("listen-addr"), [] { return true; });
     process.started.set_value(std::move(*result));

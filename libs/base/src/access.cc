@@ -36,8 +36,8 @@ Error closed_parent(const std::string& path) {
   while (parent.has_relative_path() && ::stat(parent.c_str(), &there) != 0) parent = parent.parent_path();
   if (!parent.has_relative_path()) return errno_error(EACCES, path);
   return errno_error(EACCES, parent.string() + " belongs to " + user_text(there.st_uid) + " and has mode " + mode_text(there.st_mode) + ", but this process runs as " +
-                                 user_text(::geteuid()) + ", which must be able to enter it to reach " + path +
-                                 ". Start as the owner of the data, or move them to a place that this user may enter. ProtectHome= of systemd closes /home and /root");
+                                 user_text(::geteuid()) + ", which must be able to enter it to reach " + path)
+      .with_next_step("Start as the owner of the data, or move them to a place that this user may enter. ProtectHome= of systemd closes /home and /root");
 }
 
 }  // namespace
@@ -55,7 +55,7 @@ Result<> check_posix_access(const std::string& path) {
   if (errno != EACCES && errno != EPERM) return errno_error(errno, path);
   const std::string me = user_text(::geteuid()), owner = user_text(there.st_uid);
   return errno_error(EACCES, path + " belongs to " + owner + " and has mode " + mode_text(there.st_mode) + ", but this process runs as " + me +
-                                 ", which must be able to read and write it. Start as the owner of the data, or give the data to this user: chown -R " +
+                                 ", which must be able to read and write it").with_next_step("Start as the owner of the data, or give the data to this user: chown -R " +
                                  std::to_string(::geteuid()) + " " + (directory ? path : std::filesystem::path(path).parent_path().string()));
 }
 

@@ -68,7 +68,7 @@ base::Result<> Credentials::load() {
   if (!options_.ca_file.empty()) {
     net::SkippedParts skipped;
     auto trusted = net::read_authorities(options_.ca_file, skipped);
-    if (!trusted) return base::Error(Errc::kTlsFile, trusted.error().context);
+    if (!trusted) return base::Error(Errc::kTlsFile, trusted.error().details());
     warn_of(skipped);
     trusted_ = std::move(*trusted);
   } else if (!options_.skip_verify) {
@@ -81,11 +81,11 @@ base::Result<> Credentials::load() {
 std::shared_ptr<const net::KeyPair> Credentials::present_identity() {
   const std::lock_guard lock(mutex_);
   const auto read = read_identity();
-  if (!read && read.error().context != complaint_) {
+  if (!read && read.error().details() != complaint_) {
     logger_.warn("a TLS file has become unusable; its last good content stays in force",
-                 {{"error", read.error().context}});
+                 {{"error", read.error().details()}});
   }
-  complaint_ = read ? "" : read.error().context;
+  complaint_ = read ? "" : read.error().details();
   return identity_;
 }
 
@@ -93,7 +93,7 @@ base::Result<> Credentials::read_identity() {
   if (options_.cert_file.empty()) return {};
   net::SkippedParts skipped;
   auto pair = net::read_key_pair(options_.cert_file, options_.key_file, skipped);
-  if (!pair) return base::Error(Errc::kTlsFile, pair.error().context);
+  if (!pair) return base::Error(Errc::kTlsFile, pair.error().details());
   if (identity_ && identity_->certificate == pair->certificate) return {};  // A certificate has only one key.
   warn_of(skipped);
   allow_small_keys_of(pair->certificate);

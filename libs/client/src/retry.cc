@@ -1,5 +1,6 @@
 #include "retry.h"
 
+#include <etcdpp/base/wire_texts.h>
 #include <etcdpp/client/errc.h>
 
 namespace etcdpp::client {
@@ -14,7 +15,7 @@ bool may_retry(RetryRule rule, const base::Error& error) {
 }
 
 bool is_sent_elsewhere(const base::Error& error) {
-  return error.code == StatusCode::kUnavailable && error.context.starts_with("etcdpp: the disk of this member is full");
+  return error.code == StatusCode::kUnavailable && error.context.starts_with(std::string(base::wire_texts::kPrefix) + base::wire_texts::kDiskFull);
 }
 
 bool wants_new_token(const base::Error& error) {

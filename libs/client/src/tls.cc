@@ -21,7 +21,7 @@ base::Result<std::shared_ptr<net::Tls>> load_tls(const TlsOptions& options) {
   settings.skip_verification = options.skip_verify;
   settings.server_name = options.server_name;
   auto loaded = net::Tls::load(std::move(settings), base::null_logger());
-  if (!loaded) return base::Error(Errc::kTlsFile, loaded.error().context);
+  if (!loaded) return base::Error(Errc::kTlsFile, loaded.error().details());
   return loaded;
 }
 

@@ -9,7 +9,7 @@
 
 namespace etcdpp::config {
 
-std::string advice_for_writing(std::error_code error, const std::string& directory) {
+std::string next_step_for_writing(std::error_code error, const std::string& directory) {
   if (error.category() != std::generic_category()) return {};
   std::error_code failed;
   const std::string place = std::filesystem::absolute(directory, failed).lexically_normal();
@@ -21,24 +21,29 @@ std::string advice_for_writing(std::error_code error, const std::string& directo
       base::ShellCommand("install").word("-d").word("-m").word("700").word("-o").word(user).path(place).text() + "`";
   switch (error.value()) {
     case EROFS:
-      return "; " + (missing ? create + ", and " : "") +
+      return (missing ? create + ", and " : "") +
              "let this process write there: under systemd, with the line `ReadWritePaths=" + place +
              "` in the section [Service] of `systemctl edit etcdppd`; otherwise, mount the file system for writing";
     case ENOENT:
-      return missing ? "; " + create : "";
+      return missing ? create : "";
     case EACCES:
-      return "; " + (missing ? create : "choose a place that user " + user + " may write");
+      return (missing ? create : "choose a place that user " + user + " may write");
     case ENOSPC:
     case EDQUOT:
-      return "; free space or inodes on the disk of " + place + ", but delete nothing within a data directory";
+      return "free space or inodes on the disk of " + place + ", but delete nothing within a data directory";
     case ENOTDIR:
     case EEXIST:
-      return "; a part of the path " + place + " is a file, so choose another one";
+      return "a part of the path " + place + " is a file, so choose another one";
     case EISDIR:
-      return "; name a file, not a directory";
+      return "name a file, not a directory";
     default:
       return {};
   }
+}
+
+std::string advice_for_writing(std::error_code error, const std::string& directory) {
+  const std::string step = next_step_for_writing(error, directory);
+  return step.empty() ? "" : "; " + step;
 }
 
 }  // namespace etcdpp::config

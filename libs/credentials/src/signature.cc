@@ -68,7 +68,7 @@ base::Result<keys::Key> read_key(const std::string& option, std::string_view con
   if (content.starts_with(kByteOrderMark)) content.remove_prefix(kByteOrderMark.size());
   const keys::PemText text = keys::read_pem(content);
   auto key = read(text);
-  if (!key) return bad_key("the file of " + option + ": " + key.error().context);
+  if (!key) return bad_key("the file of " + option + ": " + key.error().details());
   const std::string file = option + ": ";
   for (const std::string& broken : text.broken) skipped.push_back(file + broken);
   const auto is_key = [](const keys::PemBlock& block) { return block.type.ends_with(" KEY"); };

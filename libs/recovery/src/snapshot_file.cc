@@ -102,7 +102,7 @@ base::Result<SnapshotFacts> SnapshotFile::facts(const Progress& progress) {
       if (known != backend::Bucket::kKey) return {};
       const auto row = mvcc::decode_row_key(key);
       const auto kv = mvcc::decode_key_value(value);
-      if (!row || !kv) return base::Error(Errc::kDamaged, path_ + ": the row " + base::hex(key) + " of bucket key is not one that etcd writes");
+      if (!row || !kv) return base::Error(Errc::kDamaged, path_ + ": the row " + base::hex(key) + " of bucket key is not one that etcd writes. " + exchange::advice_on_damage(path_));
       facts.revision = row->revision.main;
       if (row->tombstone) keys.erase(base::Bytes(kv->key));
       else keys.emplace(kv->key);

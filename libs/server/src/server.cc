@@ -216,8 +216,10 @@ class Server::Running {
 base::Result<> Server::Running::open_audit_log(const base::Clock& clock) {
   if (config_.audit_log.empty()) return {};
   auto opened = audit::Log::open(config_.audit_log, clock, logger_);
-  if (!opened) return base::Error(opened.error().code, "--audit-log " + config_.audit_log + " cannot be opened" +
-                                                           config::advice_for_writing(opened.error().code, base::parent_directory(config_.audit_log)));
+  if (!opened) {
+    const std::string step = config::next_step_for_writing(opened.error().code, base::parent_directory(config_.audit_log));
+    return base::Error(opened.error().code, "--audit-log " + config_.audit_log + " cannot be opened").with_next_step(step.empty() ? "correct that flag" : step);
+  }
   audit_log_ = std::move(*opened);
   auditor_ = std::make_unique<Auditor>(*audit_log_, clock);
   return {};
@@ -388,7 +390,7 @@ base::Result<> Server::Running::open_or_repair(const Options& options, const Mem
   if (const auto finding = decode_finding(options.finding); finding && finding->kind != repair::Finding::Kind::kDatabase) {
     RepairPlan plan = plan_repair(repairing, *finding);
     if (plan.decision.action == repair::Action::kRefuse && finding->kind == repair::Finding::Kind::kRequested)
-      logger_.error("this member cannot be refilled, and runs on", {{"error", plan.refusal.context}});
+      logger_.error("this member cannot be refilled, and runs on", {{"error", plan.refusal.details()}});
     else if (plan.decision.action != repair::Action::kNone)
       ETCDPP_TRY(follow(std::move(plan)));
   }

@@ -61,12 +61,13 @@ base::Result<std::vector<OpenSegment>> open_segments(base::Env& env, const std::
 
 base::Error with_advice(base::Error error, const std::string& directory) {
   if (error.code.category() != make_error_code(Errc::kExists).category() || error.code == Errc::kLocked) return error;
-  error.context += "; to see what is there, run: " + base::ShellCommand("waldump").word("--verify").path(directory).text();
+  if (!error.next_step.empty()) error.next_step += "; ";
+  error.next_step += "to see what is there, run: " + base::ShellCommand("waldump").word("--verify").path(directory).text();
   if (error.code == Errc::kLogEndsEarly)
-    error.context += "; if a majority of the other members serves, replace this one (etcdppctl member replace); to start without the missing data, which may "
+    error.next_step += "; if a majority of the other members serves, replace this one (etcdppctl member replace); to start without the missing data, which may "
                      "include acknowledged writes, add the flag --force-truncate-wal";
   if (error.code != Errc::kFileNotFound)
-    error.context += "; to save what can be read, run: " + base::ShellCommand("waldump").flag("--salvage", "OUT").path(directory).text();
+    error.next_step += "; to save what can be read, run: " + base::ShellCommand("waldump").flag("--salvage", "OUT").path(directory).text();
   return error;
 }
 

@@ -66,8 +66,8 @@ base::Result<> Replay::add(const LogReader::Item& item) {
 base::Result<> Replay::check_end(std::uint64_t consistent_index, const std::string& where) const {
   const auto missing = [&](std::uint64_t index, const char* what) {
     return base::Error(Errc::kLogEndsEarly, "the log ends at index " + std::to_string(end_index()) + " (" + where + "), but " +
-                                                what + " is " + std::to_string(index) +
-                                                "; restore the log from a backup of the same time");
+                                                what + " is " + std::to_string(index))
+        .with_next_step("restore the log from a backup of the same time");
   };
   if (result.hard_state.commit > end_index()) return missing(result.hard_state.commit, "its last hard state's commit");
   if (consistent_index > end_index()) return missing(consistent_index, "the database's consistent index");

@@ -62,7 +62,7 @@ FetchedPage fetch_metrics(const std::string& endpoint, const client::TlsOptions&
   std::shared_ptr<net::Tls> certificates;
   if (client::uses_tls(*where, tls)) {
     auto loaded = client::load_tls(tls);
-    if (!loaded) return {.obstacle = Obstacle::kOther, .error = loaded.error().context};
+    if (!loaded) return {.obstacle = Obstacle::kOther, .error = loaded.error().details()};
     certificates = std::move(*loaded);
   }
   limit = std::clamp<std::chrono::milliseconds>(limit, std::chrono::milliseconds(1), std::chrono::hours(1));

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <etcdpp/base/shell_command.h>
+#include <etcdpp/base/wire_texts.h>
 
 #include <etcdserverpb/rpc.pb.h>
 
@@ -144,6 +145,6 @@ bool refuses_puts(const etcdserverpb::StatusResponse& status);
 std::string size_text(std::int64_t bytes);
 
 /// A part of the error in the status of a member that has diverged.
-inline constexpr const char* kDivergedError = "the data of this member differ";
+inline constexpr const char* kDivergedError = base::wire_texts::kDiverged;
 
 }  // namespace etcdpp::ctl

@@ -12,17 +12,11 @@
 namespace etcdpp::ctl {
 namespace {
 
-/// The cause of an error, without the advice that follows it. The report has its own.
-std::string cause_of(const base::Error& error) {
-  const std::string message = error.message();
-  return message.substr(0, message.find("; "));
-}
-
 /// A database to which no entry can be applied may still be good for a new cluster, for example if only its members are
 /// garbled.
 base::Result<Rebuilt> do_without_entries(const recovery::Choice& choice, const base::Error& why) {
   if (!choice.database || is_fault_of_this_machine(why)) return why;
-  return Rebuilt{.not_applied = RecoverReport::NotApplied{.first = choice.parts.front().first, .why = cause_of(why)}};
+  return Rebuilt{.not_applied = RecoverReport::NotApplied{.first = choice.parts.front().first, .why = why.cause()}};
 }
 
 base::Result<Rebuilt> apply_chosen_entries(const std::vector<recovery::MemberFiles>& members,
@@ -47,7 +41,7 @@ base::Result<Rebuilt> apply_chosen_entries(const std::vector<recovery::MemberFil
   if (const auto saved = replay.save(result); !saved) return do_without_entries(choice, saved.error());
   ETCDPP_TRY(env.rename(result, snapshot));
   Rebuilt rebuilt;
-  if (!applied) rebuilt.not_applied = {.first = replay.index() + 1, .why = cause_of(applied.error())};
+  if (!applied) rebuilt.not_applied = {.first = replay.index() + 1, .why = applied.error().cause()};
   return rebuilt;
 }
 

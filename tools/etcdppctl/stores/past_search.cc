@@ -142,7 +142,7 @@ base::Result<PastReport> find_past_state(PastSources& sources, const PastWish& w
   // Perhaps the moments have misled. If not, this gives the better message.
   if (!found && may_skip_chapters) found = search.run(kAll, work.path() + "/all");
   if (!found) {
-    base::Error error(found.error().code, sources.about_objects(found.error().context));
+    base::Error error(found.error().code, sources.about_objects(found.error().details()));
     if (fetched.shortfall && error.code == recovery::Errc::kUnreachable)
       error.context += ". From the archive alone, " + fetched.shortfall->context;
     return error;

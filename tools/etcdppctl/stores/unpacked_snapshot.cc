@@ -7,6 +7,7 @@
 #include <etcdpp/packing/errc.h>
 #include <etcdpp/packing/file_sink.h>
 #include <etcdpp/packing/packing.h>
+#include <etcdpp/recovery/errc.h>
 
 #include "snapshot_place.h"
 
@@ -43,7 +44,8 @@ bool needs_unpacking(const std::string& address) {
 
 base::Error UnpackedSnapshot::about_object(base::Error error) const {
   std::string& text = error.context;
-  if (text.contains("mvccdump")) text += " (mvccdump needs a plain file, which `age -d` and `zstd -d` make)";
+  if (error.code == recovery::Errc::kWrongHash || error.code == recovery::Errc::kDamaged)
+    text += " (mvccdump needs a plain file, which `age -d` and `zstd -d` make)";
   text = with_address(std::move(text), path, address);
   return error;
 }

@@ -153,7 +153,7 @@ base::Result<Key> read_private_key(const PemText& text) {
   }
   if (Key key = private_key_in(block->der)) return key;
   if (block->encrypted || block->type.starts_with("ENCRYPTED ")) {
-    return no_key("the key is encrypted; decrypt it with `openssl pkey`");
+    return no_key("the key is encrypted").with_next_step("decrypt it with `openssl pkey`");
   }
   return no_key("tls: failed to parse private key: " + block->name() + " is not PKCS #1, PKCS #8 or SEC 1");
 }

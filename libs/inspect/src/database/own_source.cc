@@ -4,6 +4,7 @@
 #include <etcdpp/backend/database_file.h>
 #include <etcdpp/backend/errc.h>
 #include <etcdpp/backend/salvage.h>
+#include <etcdpp/base/storage_fault.h>
 #include <etcdpp/inspect/database/source.h>
 #include <etcdpp/mvcc/compaction.h>
 #include <etcdpp/mvcc/revision.h>
@@ -55,7 +56,7 @@ class OwnSource final : public Source {
       const base::Result<> walked = pages->verify();
       if (!pages->both_metas()) check.problems.push_back({"page 0 or 1", "one of the two meta pages is damaged"});
       if (!walked) {
-        if (walked.error().code != make_error_code(backend::Errc::kDamaged)) return walked.error();
+        if (base::storage_fault(walked.error()) != base::StorageFault::kCorrupt) return walked.error();
         check.problems.push_back({"pages", walked.error().message()});
         // check_pages() stops at the first damaged page. salvage() continues after it.
         const auto more = backend::salvage(env_, path(), [](const backend::SalvagedRow&) -> base::Result<> { return {}; });

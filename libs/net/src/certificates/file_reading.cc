@@ -71,8 +71,8 @@ base::Result<std::string> read_tls_file(const std::string& path) {
   // Without O_NONBLOCK, a named pipe without a writer would hold up the thread.
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
   if (fd < 0 && errno == EACCES) {
-    return base::Error(Errc::kBadTlsFile, std::generic_category().message(EACCES) + "; let user " +
-                                              std::to_string(::geteuid()) + " read the file and enter its directories");
+    return base::Error(Errc::kBadTlsFile, std::generic_category().message(EACCES))
+        .with_next_step("let user " + std::to_string(::geteuid()) + " read the file and enter its directories");
   }
   if (fd < 0) return unreadable_file(errno);
   struct stat status{};

@@ -83,7 +83,8 @@ bool take_revocation_list(std::string_view& der, SerialNumbers& serials) {
 
 base::Result<std::string> content_at(const std::string& path) {
   auto content = read_tls_file(path);
-  if (!content) return fault_in({base::printable(path), {}}, content.error().context);
+  if (!content)
+    return fault_in({base::printable(path), {}}, content.error().context).with_next_step(content.error().next_step);
   return content;
 }
 
@@ -99,7 +100,7 @@ base::Result<Identity> parse_identity(const NamedContent& certificate, const Nam
     note_foreign_blocks(key, text, omissions);
   }
   const auto secret = keys::read_private_key(text);
-  if (!secret) return fault_in(key, secret.error().context);
+  if (!secret) return fault_in(key, secret.error().context).with_next_step(secret.error().next_step);
   identity.key = *secret;
   if (const std::string why = unusable_key(identity.key.get()); !why.empty()) return fault_in(key, "it has " + why);
   if (X509_check_private_key(x509_of(identity.chain[0]), identity.key.get()) != 1) {

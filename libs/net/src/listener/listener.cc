@@ -95,7 +95,7 @@ base::Result<int> bind_address(const ListenUrl& url, std::string_view text, bool
   if (::bind(fd, reinterpret_cast<const sockaddr*>(&address), size) != 0 || ::listen(fd, kBacklog) != 0) {
     const int saved = errno;
     ::close(fd);
-    return base::errno_error(saved, "listen on " + std::string(text));
+    return base::errno_error(saved, kListenContext + std::string(text));
   }
   return fd;
 }

@@ -23,7 +23,7 @@ base::Result<bool> read_changed(std::initializer_list<const TlsFile*> files, std
       const std::string why = file->name() + ": " + content.error().context;
       std::vector<std::string> failure(files.size() + 1, why);
       if (std::exchange(seen, failure) == failure) return false;
-      return base::Error(Errc::kBadTlsFile, why);
+      return content.error().with_context(why);
     }
     contents.push_back(std::move(*content));
   }
@@ -47,7 +47,7 @@ base::Result<> CredentialFiles::load() {
   if (const auto read = read_revoked(first); !read) {
     revoked_.usable = false;
     logger_.warn("all client certificates are refused until the revocation list can be read",
-                 {{"error", read.error().context}});
+                 {{"error", read.error().details()}});
   }
   if (first.own) return publish(std::move(first));
   // Most members without a certificate never dial with TLS, so they need not pay for the start of OpenSSL.
@@ -59,7 +59,7 @@ std::shared_ptr<const Credentials> CredentialFiles::present() {
   const std::lock_guard lock(mutex_);
   Credentials next = *present_;
   const auto complain = [this](const base::Error& error) {
-    logger_.warn("a TLS file has become unusable; its last good content stays in force", {{"error", error.context}});
+    logger_.warn("a TLS file has become unusable; its last good content stays in force", {{"error", error.details()}});
   };
   std::vector<std::pair<const TlsFile*, Source*>> changed;
   const auto note = [&](const TlsFile& file, Source& source, const base::Result<bool>& read) {
@@ -126,8 +126,8 @@ base::Result<bool> CredentialFiles::read_identity(const TlsFile& certificate, co
                 parse_identity({certificate.name(), source.seen[0]}, {key.name(), source.seen[1]}, omissions));
   if (const std::string& name = identity.chain[0].facts().common_name;
       !name.empty() && !settings_->why_no_common_name.empty()) {
-    return base::Error(Errc::kBadTlsFile, certificate.name() + ": cert has non empty Common Name (" + shown(name) +
-                                              "); " + settings_->why_no_common_name);
+    return base::Error(Errc::kBadTlsFile, certificate.name() + ": cert has non empty Common Name (" + shown(name) + ")")
+        .with_next_step(settings_->why_no_common_name);
   }
   ETCDPP_TRY(accept(omissions, part != nullptr, source));
   warn_about(identity.chain, certificate);
@@ -155,7 +155,7 @@ base::Result<bool> CredentialFiles::read_trusted(Credentials& next) {
 base::Result<bool> CredentialFiles::read_revoked(Credentials& next) {
   const TlsFile& file = settings_->revoked;
   const auto failed = [&next](const base::Error& error) {
-    if (!next.revoked) next.revoked_error = error.context;
+    if (!next.revoked) next.revoked_error = error.details();
     return error;
   };
   const auto changed = read_changed({&file}, revoked_.seen);

@@ -95,7 +95,7 @@ void RepairMonitor::pursue(const repair::Finding& finding) {
     if (action == repair::Action::kNone)
       logger.warn("the damage is no longer there, so nothing is repaired", {{"finding", finding.what}});
     else
-      logger.error("this member cannot repair itself, and runs on", {{"error", plan.refusal.context}});
+      logger.error("this member cannot repair itself, and runs on", {{"error", plan.refusal.details()}});
     const std::lock_guard lock(mutex_);
     if (action == repair::Action::kNone || requested) member.set_damaged(false);
     pursuing_ = requested_ = false;

@@ -52,7 +52,7 @@ base::Result<Archiver::Target> Archiver::Target::open(const config::Config& conf
     base::Logger& log = store == &target.for_shipper ? logger : base::null_logger();
     const auto warn = [&log](const std::string& text) { log.warn("--wal-archive: " + text); };
     auto opened = objects::open_store(config.wal_archive, {.env = &env, .cancelled = is_over, .warn = warn});
-    if (!opened) return base::Error(opened.error().code, "--wal-archive: " + opened.error().context);
+    if (!opened) return opened.error().with_context("--wal-archive: " + opened.error().context);
     *store = *std::move(opened);
   }
   return target;

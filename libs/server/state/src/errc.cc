@@ -1,6 +1,7 @@
 #include <etcdpp/state/errc.h>
 
 #include <etcdpp/base/error_category.h>
+#include <etcdpp/base/wire_texts.h>
 
 namespace etcdpp::server {
 
@@ -56,14 +57,14 @@ std::string message_of(Errc code) {
     case Errc::kRemovedMember: return "the member has been permanently removed from the cluster";
     case Errc::kCannotJoin: return "this member cannot join the cluster";
     case Errc::kRefilling: return "etcdpp: this member is refilling after damage to its files; ask another member";
-    case Errc::kDiverged: return "etcdpp: the data of this member differ from those of the others; ask another member, and replace this one";
+    case Errc::kDiverged: return std::string(base::wire_texts::kPrefix) + base::wire_texts::kDiverged + " from those of the others; ask another member, and replace this one";
     case Errc::kMalformedEntry: return "committed entry cannot be decoded";
     case Errc::kBadDataDirectory: return "data directory cannot be used";
     case Errc::kBadSnapshot: return "snapshot from another member cannot be used";
     case Errc::kSnapshotUnderway: return "another snapshot is already arriving at this member";
     case Errc::kNoStack: return "no thread with a large stack can be started";
     case Errc::kFilesDeleted: return "etcdpp: the data files of this member were deleted; use another member, and save a snapshot from this one before you stop it";
-    case Errc::kDiskFull: return "etcdpp: the disk of this member is full; ask another member, and free space on this one";
+    case Errc::kDiskFull: return std::string(base::wire_texts::kPrefix) + base::wire_texts::kDiskFull + "; ask another member, and free space on this one";
     case Errc::kDisksFull: return "etcdpp: the disks of too many members are full, and their reserves are used up; free space there";
     case Errc::kAnswerTooLarge: return "etcdpp: the answer would be larger than the 2 GiB that a message can have; ask for less at a time";
   }

@@ -7,6 +7,7 @@
 
 #include <etcdpp/backend/errc.h>
 #include <etcdpp/base/bytes.h>
+#include <etcdpp/base/wire_texts.h>
 
 #include "cluster_commands.h"
 #include "findings/space.h"
@@ -43,7 +44,7 @@ bool is_over_quota(std::int64_t size, const MemberAnswer& answer) { return quota
 
 bool is_lack_of_space(const base::Error& error) {
   const std::string text = client::description(error);
-  return text.contains("the disk of this member is full") || text.contains(make_error_code(backend::Errc::kNoSpace).message());
+  return text.contains(base::wire_texts::kDiskFull) || text.contains(make_error_code(backend::Errc::kNoSpace).message());
 }
 
 /// Waits until the members have noticed the new room, and says which of them still lack it.

@@ -1,6 +1,8 @@
 #include <algorithm>
 #include <ostream>
 
+#include <etcdpp/net/grpc_client.h>
+
 #include "cluster_commands.h"
 #include "named_member.h"
 #include "probes/refill_call.h"
@@ -43,7 +45,7 @@ Outcome<> run_repair(Session& session) {
   if (!status) return failed(status.error());
   if (status->code == net::StatusCode::kUnimplemented)
     return refused("it is etcd, or an older etcdpp, and cannot refill itself; if its keys differ, run " + replace);
-  if (status->message == "there is no connection available")
+  if (status->message == net::GrpcClient::kNotSent)
     return refused("it does not answer at " + wrong.endpoint + "; start it, or if its machine is lost, run " + replace);
   if (!status->ok()) return refused(status->message + (wrong.diverged() ? "; " + replace + " does without this" : ""));
   session.io.out << "The keys of " << wrong.title() << " differ from those of a majority. It sets its files aside, "

@@ -44,7 +44,7 @@ Outcome<StorageVersion> parse_target(const std::string& text) {
 /// Our own errors are whole sentences. Those of the system need the text of their code.
 std::unexpected<Failure> failed_migration(const base::Error& error) {
   const bool system = error.code.category() == std::generic_category() || error.code.category() == std::system_category();
-  return fail(kError, readable_message(system || error.context.empty() ? error.message() : error.context));
+  return fail(kError, readable_message(system || error.context.empty() ? error.message() : error.details()));
 }
 
 Outcome<> hand_back(const std::string& data_dir) {

@@ -116,7 +116,7 @@ Outcome<Plan> plan_from_files(const Flags& flags, PlanSearch& search, const base
     }
     return {};
   }();
-  return search.result(tried ? tried : base::Error(tried.error().code, places->about_objects(tried.error().context)));
+  return search.result(tried ? tried : base::Error(tried.error().code, places->about_objects(tried.error().details())));
 }
 
 void report(Session& session, inspect::database::Format format, const Plan& plan) {

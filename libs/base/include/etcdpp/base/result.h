@@ -15,8 +15,8 @@ namespace etcdpp::base {
 struct Error {
   std::error_code code;
   std::string context;
-  /// What the operator should do, in whole sentences without the last full stop. An outer layer that knows better
-  /// replaces it, so a message never gives two recipes.
+  /// What the operator should do, without the last full stop. An outer layer that knows better replaces it, so a
+  /// message never gives two recipes. It follows the cause as a new sentence, or after "; " if it begins in lower case.
   std::string next_step;
 
   Error(std::error_code c, std::string where = {}) : code(c), context(std::move(where)) {}
@@ -33,11 +33,15 @@ struct Error {
 
   /// The same error with this next step in place of its own.
   Error with_next_step(std::string step) const;
+  /// The same code and next step, with another context.
+  Error with_context(std::string where) const;
 
   /// The text of the code, followed by the context if there is one: "text: context".
   std::string cause() const;
   /// The cause, followed by the next step if there is one: "text: context. Next step".
   std::string message() const;
+  /// The message without the text of the code: "context. Next step".
+  std::string details() const;
 };
 
 /// Either a value, or the error that explains why there is none. The compiler warns if a Result is ignored.

@@ -16,6 +16,9 @@ enum class Errc {
 };
 
 const std::error_category& net_category();
+/// The context of a system error of Listener::open() is this text, followed by the URL.
+inline constexpr const char* kListenContext = "listen on ";
+
 inline std::error_code make_error_code(Errc e) { return {static_cast<int>(e), net_category()}; }
 
 }  // namespace etcdpp::net

@@ -7,6 +7,7 @@
 #include <etcdpp/backend/database.h>
 #include <etcdpp/base/crc32c.h>
 #include <etcdpp/base/human_bytes.h>
+#include <etcdpp/base/wire_texts.h>
 #include <etcdpp/config/config.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/failure.h>
@@ -97,7 +98,7 @@ void MaintenanceService::status(net::CallRef call, const Caller&, std::string_vi
   response.mutable_downgradeinfo()->set_targetversion(downgrade.target);
   if (state.diverged) response.add_errors(make_error_code(Errc::kDiverged).message());
   if (state.disk.load().files_deleted) response.add_errors(make_error_code(Errc::kFilesDeleted).message());
-  if (const std::string lack = cluster_.disk_problem(); !lack.empty()) response.add_errors("etcdpp: " + lack);
+  if (const std::string lack = cluster_.disk_problem(); !lack.empty()) response.add_errors(base::wire_texts::kPrefix + lack);
   if (!state.has_leader()) response.add_errors(make_error_code(Errc::kNoLeader).message());
   for (const Alarm& alarm : facts->alarms.active())
     response.add_errors(fmt::format("memberID:{} alarm:{}", alarm.member_id,

@@ -260,11 +260,11 @@ bool ApplyLoop::leaves_out(const raft::Entry& entry, const base::Error& why) {
   }
   ports_.failure.report(
       "committed entry cannot be applied",
-      base::Error(Errc::kMalformedEntry,
-                  fmt::format("{}. To see it, run `{}`. If a newer release wrote it, start that release. Otherwise, start "
+      base::Error(Errc::kMalformedEntry, which).with_next_step(
+                  fmt::format("To see it, run `{}`. If a newer release wrote it, start that release. Otherwise, start "
                               "this member once with --force-skip-entry={}; it then continues without this entry. But if other members "
                               "have applied the entry, replace this member instead, because its data would differ from theirs",
-                              which, base::ShellCommand("waldump").flag("--index", std::to_string(entry.index)).path(ports_.wal_directory).text(), entry.index)));
+                              base::ShellCommand("waldump").flag("--index", std::to_string(entry.index)).path(ports_.wal_directory).text(), entry.index)));
   return false;
 }
 

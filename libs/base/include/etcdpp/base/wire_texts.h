@@ -1,0 +1,13 @@
+#pragma once
+
+/// The parts of a member's error messages that its clients act on. etcd's API carries errors only as text, so both
+/// sides use these constants. They never change, because members and clients of different releases work together.
+namespace etcdpp::base::wire_texts {
+
+/// Begins every error that etcd does not have.
+inline constexpr const char* kPrefix = "etcdpp: ";
+/// The member has not executed the request, so a client can send it to another member.
+inline constexpr const char* kDiskFull = "the disk of this member is full";
+inline constexpr const char* kDiverged = "the data of this member differ";
+
+}  // namespace etcdpp::base::wire_texts
