@@ -1,5 +1,6 @@
 #include "open_database.h"
 
+#include <etcdpp/backend/database_file.h>
 #include <etcdpp/backend/page_reader.h>
 
 #include "row_format.h"
@@ -48,12 +49,11 @@ base::Result<std::uint64_t> meta_number(const ReadTransaction& transaction, cons
   return base::get_be64(value->data());
 }
 
-base::Result<> check_identity(const Options& options, const std::string& path, std::uint64_t cluster_id,
-                              std::uint64_t member_id) {
-  if (cluster_id == options.cluster_id && member_id == options.member_id) return {};
-  return base::Error(Errc::kOtherMember, path + " belongs to member " + base::hex(member_id) + " in cluster " +
-                                             base::hex(cluster_id) + ", but this is member " + base::hex(options.member_id) +
-                                             " in cluster " + base::hex(options.cluster_id));
+base::Result<> check_format_version(const std::string& path, std::uint64_t version) {
+  if (version > kFormatVersion)
+    return base::Error(Errc::kNewerFormat, path + " has format " + std::to_string(version) + ", but this version knows only format " + std::to_string(kFormatVersion));
+  if (version == 0) return base::Error(Errc::kNotADatabase, path + ": the file has no format version");
+  return {};
 }
 
 // Joins the rows that the verification finds in the tree `key`, and passes them on.
@@ -131,14 +131,11 @@ base::Result<OpenedDatabase> open_database(const Options& options, const RowVisi
   {
     ETCDPP_ASSIGN(WriteTransaction transaction, WriteTransaction::begin(*environment));
     ETCDPP_ASSIGN(out.state.format_version, transaction.get_own(own_key::kFormatVersion));
-    if (out.state.format_version > kFormatVersion)
-      return base::Error(Errc::kNewerFormat, paths.database + " has format " + std::to_string(out.state.format_version) +
-                                                 ", but this version knows only format " + std::to_string(kFormatVersion));
-    if (out.state.format_version == 0) return base::Error(Errc::kNotADatabase, paths.database + ": the file has no format version");
+    ETCDPP_TRY(check_format_version(paths.database, out.state.format_version));
     ETCDPP_ASSIGN(const std::uint64_t cluster_id, transaction.get_own(own_key::kClusterId));
     ETCDPP_ASSIGN(const std::uint64_t member_id, transaction.get_own(own_key::kMemberId));
     ETCDPP_ASSIGN(out.state.state_sum, transaction.get_own(own_key::kStateSum));
-    ETCDPP_TRY(check_identity(options, paths.database, cluster_id, member_id));
+    ETCDPP_TRY(check_identity(paths.database, {out.state.format_version, cluster_id, member_id, std::nullopt}, options.cluster_id, options.member_id));
     ETCDPP_TRY(rows.end());
     out.live_bytes = transaction.live_bytes();
     // From now on, the file may contain rows that the older format does not know.
@@ -158,6 +155,13 @@ base::Result<OpenedDatabase> open_database(const Options& options, const RowVisi
   ETCDPP_ASSIGN(const auto conf_state, transaction.get(Bucket::kMeta, meta_key::kConfState));
   if (conf_state) out.state.conf_state = *conf_state;
   return out;
+}
+
+base::Result<> check_identity(const std::string& path, const DatabaseFile::Identity& found, std::uint64_t cluster_id, std::uint64_t member_id) {
+  ETCDPP_TRY(check_format_version(path, found.format_version.value_or(0)));
+  if (found.cluster_id == cluster_id && found.member_id == member_id) return {};
+  return base::Error(Errc::kOtherMember, path + " belongs to member " + base::hex(found.member_id.value_or(0)) + " in cluster " + base::hex(found.cluster_id.value_or(0)) +
+                                             ", but this is member " + base::hex(member_id) + " in cluster " + base::hex(cluster_id));
 }
 
 }  // namespace etcdpp::backend

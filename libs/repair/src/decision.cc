@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <etcdpp/base/assert.h>
+
 namespace etcdpp::repair {
 
 namespace {
@@ -19,9 +21,14 @@ std::optional<Action> local_repair(const Facts& facts) {
 }
 
 raft::Floor floor_for(const Facts& facts) {
+  ETCDPP_ASSERT(facts.highest_term.has_value(), "a member keeps its id only if its highest term is known");
   raft::Floor floor = raft::Floor::above(std::max(*facts.highest_term, facts.floor ? facts.floor->term : 0));
   if (facts.end_of_log) std::tie(floor.log_term, floor.index) = *facts.end_of_log;
-  return facts.floor ? floor.joined_with(*facts.floor) : floor;
+  if (!facts.floor) return floor;
+  floor = floor.joined_with(*facts.floor);
+  ETCDPP_ASSERT(floor.term >= facts.floor->term && facts.floor->reached_by(floor.log_term, floor.index),
+                "a second refill never lowers the floor");
+  return floor;
 }
 
 }  // namespace

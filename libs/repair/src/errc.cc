@@ -22,6 +22,8 @@ std::string message_of(Errc code) {
       return "not the report of a repair";
     case Errc::kNotRepaired:
       return "the member does not repair itself";
+    case Errc::kFilesMismatch:
+      return "data directory cannot be used";
   }
   return "unknown";
 }

@@ -2,15 +2,15 @@
 
 #include <algorithm>
 
-#include <etcdpp/backend/database_file.h>
-#include <etcdpp/backend/errc.h>
+#include <etcdpp/base/assert.h>
 #include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/storage_fault.h>
 #include <etcdpp/repair/errc.h>
 #include <etcdpp/repair/known_loss.h>
-#include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/remains.h>
 #include <etcdpp/wal/wal.h>
+
+#include "database_summary.h"
 
 namespace etcdpp::repair {
 
@@ -21,55 +21,21 @@ using Kind = Finding::Kind;
 /// Releases that write an older database format do not update the promises file.
 constexpr std::uint64_t kFirstFormatWithPromises = 3;
 
-/// What the pages of the database tell without being verified.
-struct DatabaseGlimpse {
-  bool exists = false;
-  bool unreadable = false;
-  std::uint64_t bytes = 0;
-  backend::DatabaseFile::Identity identity{};
-  raft::Index index = 0;
-  raft::Term term = 0;
-};
-
-base::Result<> read_glimpse(base::Env& env, const std::string& path, DatabaseGlimpse& glimpse) {
-  ETCDPP_ASSIGN(const auto raw, env.open(path, base::OpenMode::kReadOnly));
-  ETCDPP_ASSIGN(glimpse.bytes, raw->size());
-  ETCDPP_ASSIGN(const auto file, backend::DatabaseFile::open(env, path));
-  ETCDPP_ASSIGN(glimpse.identity, file->identity());
-  return file->scan_bucket(backend::Bucket::kMeta, [&](const backend::DatabaseFile::FileRow& row) -> base::Result<> {
-    if (!row.intact) return base::Error(backend::Errc::kDamaged, path);
-    if (row.value.size() != sizeof(std::uint64_t)) return {};
-    if (row.key == backend::meta_key::kConsistentIndex) glimpse.index = base::get_be64(row.value.data());
-    if (row.key == backend::meta_key::kTerm) glimpse.term = base::get_be64(row.value.data());
-    return {};
-  });
-}
-
-base::Result<DatabaseGlimpse> glimpse_database(base::Env& env, const std::string& data_dir) {
-  const std::string path = backend::database_path(data_dir);
-  DatabaseGlimpse glimpse{.exists = env.exists(path)};
-  if (!glimpse.exists) return glimpse;
-  const base::Result<> read = read_glimpse(env, path, glimpse);
-  if (read) return glimpse;
-  if (!base::is_corrupt_or_unreadable(read.error())) return read.error();
-  glimpse.unreadable = true;
-  return glimpse;
-}
-
 class Examiner {
  public:
   Examiner(base::Env& env, const Setting& setting, Kind finding)
       : env_(env),
         setting_(setting),
         finding_(finding),
-        wal_dir_(base::DataPaths(setting.data_dir, setting.wal_dir).wal_dir()) {}
+        paths_(setting.data_dir, setting.wal_dir),
+        wal_dir_(paths_.wal_dir()) {}
 
   base::Result<Examination> run() {
     ETCDPP_TRY(read_files());
     Facts facts{.mode = setting_.mode,
                 .obstacle = obstacle(),
                 .requested = finding_ == Kind::kRequested,
-                .diverged = env_.exists(base::DataPaths(setting_.data_dir).diverged()),
+                .diverged = env_.exists(paths_.diverged()),
                 .restored = was_restored(env_, setting_.data_dir)};
     examine_wal(facts);
     if (facts.obstacle == Reason::kNone && is_old_copy_of_log(facts)) facts.obstacle = Reason::kFilesMayBeElsewhere;
@@ -91,6 +57,8 @@ class Examiner {
     facts.replayed_recently = is_recent(promises.tally(Method::kReplay));
     facts.rewrote_recently = is_recent(promises.tally(Method::kRewriteLog));
     measure_disk_space(facts);
+    ETCDPP_ASSERT(!known_loss_ || (facts.log_damaged && !facts.end_of_log && !facts.rest_is_intact),
+                  "a WAL that is known to be incomplete is never trusted");
     return Examination{facts, std::move(promises)};
   }
 
@@ -102,7 +70,10 @@ class Examiner {
     if (!stored || loss.promises_are_outdated()) finding_ = Kind::kRolledBack;
     stored_ = stored.value_or(std::nullopt);
     known_loss_ = finding_ == Kind::kRolledBack || !loss.check(stored_ && stored_->floor);
-    ETCDPP_ASSIGN(database_, glimpse_database(env_, setting_.data_dir));
+    if (const auto read = read_summary(env_, paths_.database(), database_); !read) {
+      if (!base::is_corrupt_or_unreadable(read.error())) return read.error();
+      database_.unreadable = true;
+    }
     stale_ = database_.identity.format_version.value_or(kFirstFormatWithPromises) < kFirstFormatWithPromises;
     if (!wal::exists(env_, wal_dir_)) return {};
     const bool has_index = database_.index != 0 && !database_.unreadable && finding_ != Kind::kDatabase;
@@ -118,7 +89,7 @@ class Examiner {
     if (const auto& ids = database_.identity; ids.member_id && ids.cluster_id)
       owners.push_back({*ids.member_id, *ids.cluster_id});
     if (std::ranges::adjacent_find(owners, std::ranges::not_equal_to()) != owners.end() ||
-        env_.exists(base::DataPaths(setting_.data_dir).etcd_database()))
+        env_.exists(paths_.etcd_database()))
       return Reason::kForeignFiles;
     return setting_.forced ? Reason::kForced : Reason::kNone;
   }
@@ -128,12 +99,15 @@ class Examiner {
     if (stored_ && stored_->wal_dir != setting_.wal_dir) return true;
     const std::vector<std::string> none;
     if (!setting_.wal_dir.empty()) return env_.list(wal_dir_).value_or(none).empty();
-    const auto names = env_.list(wal::member_directory(setting_.data_dir)).value_or(none);
-    return std::ranges::find(names, "wal") != names.end() && !env_.list(wal_dir_);  // a link that leads nowhere
+    const auto names = env_.list(paths_.member_dir()).value_or(none);
+    return std::ranges::find(names, base::DataPaths::kWal) != names.end() &&
+           !env_.list(wal_dir_);  // a link that leads nowhere
   }
 
   /// If only the WAL's disk is mounted, the promises are missing together with the database.
-  bool data_may_be_elsewhere() const { return !setting_.wal_dir.empty() && !stored_ && database_is_empty(); }
+  bool data_may_be_elsewhere() const {
+    return !setting_.wal_dir.empty() && !stored_ && database_is_empty() && !env_.exists(paths_.etcd_database());
+  }
 
   /// After a WAL was copied to another directory, a wrong --wal-dir finds one that is whole, but ends early.
   bool is_old_copy_of_log(const Facts& facts) const {
@@ -206,19 +180,19 @@ class Examiner {
     };
     const std::uint64_t for_log = setting_.segment_size_bytes;
     facts.room_for_log = free_in(wal_dir_) >= for_log;
-    facts.room_for_database =
-        free_in(wal::own_directory(setting_.data_dir)) >= database_.bytes + (setting_.wal_dir.empty() ? for_log : 0);
+    facts.room_for_database = free_in(paths_.own_dir()) >= database_.bytes + (setting_.wal_dir.empty() ? for_log : 0);
   }
 
   base::Env& env_;
   const Setting& setting_;
   Kind finding_;
+  const base::DataPaths paths_;
   const std::string wal_dir_;
   std::optional<Promises> stored_;
   bool stale_ = false;
   /// The WAL has lost entries that no floor covers, even if it looks whole.
   bool known_loss_ = false;
-  DatabaseGlimpse database_;
+  DatabaseSummary database_;
   std::optional<wal::Remains> log_;
 };
 

@@ -13,7 +13,9 @@ namespace etcdpp::repair {
 
 namespace {
 
-constexpr const char* kLostMarker = "/LOST";
+std::string lost_marker(const std::string& directory) {
+  return directory + "/" + base::DataPaths::kLost;
+}
 
 base::Result<> create_marker(base::Env& env, const std::string& path) {
   if (!env.exists(path)) {
@@ -39,11 +41,11 @@ KnownLoss::KnownLoss(base::Env& env, const std::string& data_dir, const std::str
       fence_(wal_dir_ + "/" + std::string(wal::kFenceName)) {}
 
 bool KnownLoss::promises_are_outdated() const {
-  return env_.exists(member_dir_ + kLostMarker) || env_.exists(fence_ + kLostMarker);
+  return env_.exists(lost_marker(member_dir_)) || env_.exists(lost_marker(fence_));
 }
 
 base::Result<> KnownLoss::check(bool has_floor) const {
-  for (const std::string& marker : {member_dir_ + kLostMarker, fence_ + kLostMarker})
+  for (const std::string& marker : {lost_marker(member_dir_), lost_marker(fence_)})
     if (env_.exists(marker))
       return base::Error(raft::Errc::kLostEntries,
                          marker + " records that this member had acknowledged more than its files contain");
@@ -68,20 +70,20 @@ base::Result<> KnownLoss::mark_promises_outdated() const {
   // A directory without segments may be a mount point without its disk.
   if (wal::exists(env_, wal_dir_)) {
     ETCDPP_TRY(fence());
-    ETCDPP_TRY(create_marker(env_, fence_ + kLostMarker));
+    ETCDPP_TRY(create_marker(env_, lost_marker(fence_)));
   }
   return on_data_disk;
 }
 
 base::Result<> KnownLoss::mark_data_disk() const {
-  ETCDPP_TRY(create_marker(env_, member_dir_ + kLostMarker));
+  ETCDPP_TRY(create_marker(env_, lost_marker(member_dir_)));
   // `migrate`, `recover` and earlier releases take this file to mean that the directory is incomplete.
   return create_marker(env_, refilling_path(data_dir_));
 }
 
 base::Result<> KnownLoss::clear() const {
   ETCDPP_TRY(remove_marker(env_, refilling_path(data_dir_)));
-  ETCDPP_TRY(remove_marker(env_, member_dir_ + kLostMarker));
+  ETCDPP_TRY(remove_marker(env_, lost_marker(member_dir_)));
   return remove_marker(env_, fence_);
 }
 

@@ -1,5 +1,6 @@
 #include <etcdpp/repair/promises.h>
 
+#include <etcdpp/base/assert.h>
 #include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/no_space.h>
 #include <etcdpp/base/storage_fault.h>
@@ -51,6 +52,7 @@ base::Result<Newest> read_newest(base::Env& env, const std::string& data_dir) {
 }
 
 base::Result<> write_copies(base::File& file, std::size_t first, base::BytesView bytes) {
+  ETCDPP_ASSERT(bytes.size() == kCopyBytes, "one copy must not overwrite the other");
   for (std::size_t i = 0; i < kCopies; ++i) {
     ETCDPP_TRY(file.write_at((first + i) % kCopies * kCopyBytes, bytes));
     ETCDPP_TRY(file.sync_data());
@@ -84,7 +86,7 @@ base::Result<std::optional<Promises>> read_promises(base::Env& env, const std::s
 
 base::Result<> retire_promises(base::Env& env, const std::string& data_dir) {
   if (is_refilling(env, data_dir))
-    return base::Error(Errc::kRefilling, data_dir + "; let etcdppd run on it until it serves clients");
+    return base::Error(Errc::kRefilling, data_dir).with_next_step("let etcdppd run on it until it serves clients");
   const std::string path = promises_path(data_dir);
   if (!env.exists(path)) return {};
   ETCDPP_TRY(env.rename(path, path + ".kept"));

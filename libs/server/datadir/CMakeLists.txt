@@ -1,6 +1,6 @@
 etcdpp_add_library(datadir
   SOURCES
-    src/bootstrap.cc src/database_position.cc src/lone_survivor.cc src/offline_takeover.cc src/snapshot_recovery.cc
+    src/bootstrap.cc src/lone_survivor.cc src/offline_takeover.cc src/snapshot_recovery.cc
     src/misplaced_data.cc src/old_etcd.cc src/takeover.cc src/v2_store.cc
     src/root_request.cc
     src/kept_promises.cc src/repair_advice.cc src/repair_steps.cc src/self_repair.cc

@@ -32,6 +32,14 @@ base::Result<> replay_tolerantly(const std::vector<OpenSegment>& segments, Repla
   }
 }
 
+base::Result<> replay_directory(base::Env& env, const std::string& directory, std::uint64_t from, Replay& replay) {
+  ETCDPP_ASSIGN(const std::vector<std::string> names, segments_from(env, directory, from));
+  ETCDPP_ASSIGN(const std::vector<OpenSegment> segments, open_segments(env, directory, names, base::OpenMode::kReadOnly));
+  ETCDPP_TRY(replay_tolerantly(segments, replay));
+  if (replay.metadata.empty()) return base::Error(Errc::kMetadataMissing, directory);
+  return {};
+}
+
 base::Result<Metadata> find_metadata(base::Env& env, const std::string& directory) {
   ETCDPP_ASSIGN(std::vector<std::string> names, list_segments(env, directory));
   names.resize(1);
@@ -195,13 +203,17 @@ base::Result<SnapshotMarker> newest_snapshot(base::Env& env, const std::string& 
 }
 
 base::Result<ReadResult> read_all(base::Env& env, const std::string& directory, const SnapshotMarker& start) {
-  ETCDPP_ASSIGN(const std::vector<std::string> names, segments_from(env, directory, start.index));
-  ETCDPP_ASSIGN(const std::vector<OpenSegment> segments, open_segments(env, directory, names, base::OpenMode::kReadOnly));
   Replay replay(start);
-  ETCDPP_TRY(replay_tolerantly(segments, replay));
-  if (replay.metadata.empty()) return base::Error(Errc::kMetadataMissing, directory);
+  ETCDPP_TRY(replay_directory(env, directory, start.index, replay));
   if (!replay.start_found)
     return base::Error(Errc::kSnapshotNotFound, "index " + std::to_string(start.index) + ", term " + std::to_string(start.term));
+  return std::move(replay.result);
+}
+
+base::Result<ReadResult> read_as_open(base::Env& env, const std::string& directory, const SnapshotMarker& start, std::uint64_t consistent_index) {
+  Replay replay(start);
+  ETCDPP_TRY(replay_directory(env, directory, start.index, replay));
+  ETCDPP_TRY(replay.check_end(consistent_index, "in " + directory));
   return std::move(replay.result);
 }
 

@@ -65,7 +65,7 @@ def damage():
         before = beginning(name)
         member = start(directory, {"--self-repair": "off"})
         check(f"{name}: the member refuses", not member.ready, member.log())
-        wanted = (f"at position: {offset}", "a seal proves", "member replace", "--force-truncate-wal", "--salvage")
+        wanted = (f"at position: {offset}", "a seal proves", "etcdppctl recover", "--force-truncate-wal", "--verify")
         check(f"{name}: it says where, why, and what to do", all(part in member.log() for part in wanted), member.log())
         check(f"{name}: the log is as it was", beginning(name) == before)
 

@@ -7,8 +7,8 @@
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/shell_command.h>
+#include <etcdpp/base/storage_fault.h>
 #include <etcdpp/inspect/log/records.h>
-#include <etcdpp/repair/errc.h>
 #include <etcdpp/repair/known_loss.h>
 #include <etcdpp/repair/promises.h>
 #include <etcdpp/wal/layout.h>
@@ -65,6 +65,7 @@ class StartJudge {
     verdict_.remarks.push_back({std::move(what), std::move(commands)});
   }
 
+  repair::StartChecks checks() const { return {env_, files_.data_dir, options_.wal_dir}; }
   repair::KnownLoss known_loss() const { return {env_, files_.data_dir, options_.wal_dir}; }
 
   void tell_state_of_member() {
@@ -90,19 +91,14 @@ class StartJudge {
   /// Takes the steps of a start in their order, up to the first that fails.
   base::Result<> follow_start() {
     const auto promises = repair::read_promises(env_, files_.data_dir);
-    if (!promises && promises.error().code.category() != make_error_code(repair::Errc::kFloorLost).category())
-      return promises.error();
-    if (!promises) {
-      remark(promises.error().message());
-      return fail_with(Found::kRolledBack);
-    }
+    if (!promises) return refuse(promises.error());
     if (is_restored_in_place(env_, files_)) {
       verdict_.start = Start::kGoesOn;
       remark("the files were restored in place; the member votes only with members of the same restore");
       return {};
     }
-    if (const auto checked = known_loss().check(*promises && (*promises)->floor); !checked) {
-      remark(checked.error().message());
+    if (const auto checked = checks().check_known_loss(*promises); !checked) {
+      remark(checked.error().cause());
       return fail_with(Found::kLogRefused);
     }
     if (*promises && (*promises)->underway) {
@@ -117,19 +113,27 @@ class StartJudge {
       return fail_with(Found::kUnclear);
     }
     if (verdict_.database_damaged && !start_reads_database(env_, files_.database)) return fail_with(Found::kDatabase);
-    ETCDPP_ASSIGN(const std::optional<Objection> objection, find_objection(env_, files_));
-    if (!objection) {
-      verdict_.start = Start::kGoesOn;
-      if (files_.database.empty()) remark("the database is missing; a start makes it again from the log");
-      return {};
-    }
-    if (objection->about != Objection::About::kLog) {
-      remark(objection->what);
-      return fail_with(Found::kUnclear);
-    }
-    verdict_.log_damaged = true;
-    remark(objection->what, {base::ShellCommand("waldump").word("--verify").path(files_.log_directory).text()});
-    return fail_with(Found::kLogRefused);
+    ETCDPP_ASSIGN(const auto etcd, find_etcd_database(env_, files_));
+    if (const auto checked = checks().dry_run(etcd); !checked) return refuse(checked.error());
+    verdict_.start = Start::kGoesOn;
+    if (files_.database.empty()) remark("the database is missing; a start makes it again from the log");
+    return {};
+  }
+
+  /// Reports the error at which a start would fail. The verdict has its own next steps.
+  base::Result<> refuse(const base::Error& error) {
+    const std::optional<Found> finding = checks().classify(error);
+    // If this reader lacks a permission, that says nothing about the member.
+    if (!finding && base::is_system_error(error)) return error;
+    verdict_.log_damaged =
+        finding == Found::kLogRefused || (finding == Found::kUnclear && base::is_system_error(error));
+    if (verdict_.log_damaged)
+      remark("the log is damaged (" + error.cause() + ")",
+             {base::ShellCommand("waldump").word("--verify").path(files_.log_directory).text()});
+    else
+      remark(error.cause());
+    verdict_.start = Start::kRefuses;
+    return finding ? fail_with(*finding) : base::Result<>();
   }
 
   /// A start that has failed looks for a repair.

@@ -16,6 +16,7 @@
 #include <etcdpp/exchange/advice.h>
 #include <etcdpp/repair/errc.h>
 #include <etcdpp/repair/known_loss.h>
+#include <etcdpp/repair/start_checks.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/known_bugs.h>
 #include <etcdpp/state/membership.h>
@@ -23,7 +24,6 @@
 #include <etcdpp/state/replacement.h>
 #include <etcdpp/wal/layout.h>
 
-#include "database_position.h"
 #include "kept_promises.h"
 #include "lone_survivor.h"
 #include "repair_steps.h"
@@ -102,17 +102,17 @@ base::Error without_log(const BootstrapOptions& o, const std::string& what, cons
   base::ShellCommand restore("etcdppctl");
   restore.word("snapshot").word("restore").path("saved.db").flag("--data-dir", "restored.etcd").flag("--name", o.config.name);
   restore.flag("--initial-cluster", alone).flag("--initial-advertise-peer-urls", urls);
-  return base::Error(Errc::kBadDataDirectory,
-                     fmt::format("{}, but there is no log in {}. If the log is elsewhere, name its directory with --wal-dir. If it is lost and other members still serve, "
+  return base::Error(Errc::kBadDataDirectory, what + ", but there is no log in " + o.config.effective_wal_dir()).with_next_step(
+                     fmt::format("If the log is elsewhere, name its directory with --wal-dir. If it is lost and other members still serve, "
                                  "replace this one with `{}`. Otherwise, the database is enough: {} writes a snapshot of it, and `{}` makes the data directory of a new cluster from it",
-                                 what, o.config.effective_wal_dir(), base::ShellCommand("etcdppctl").word("member").word("replace").word(o.config.name).text(),
+                                 base::ShellCommand("etcdppctl").word("member").word("replace").word(o.config.name).text(),
                                  exchange::command_to_save(source), restore.text()));
 }
 
 /// The promises show that a member has lived here.
 base::Error only_promises(const BootstrapOptions& o) {
   const std::string data_dir = o.config.effective_data_dir();
-  if (const auto database = read_database_position(o.env, data_dir); database && database->index != 0)
+  if (const auto database = repair::read_database_position(o.env, data_dir); database && database->index != 0)
     return without_log(o, data_dir + " has a database that has applied index " + std::to_string(database->index), data_dir);
   return base::Error(Errc::kBadDataDirectory, fmt::format("{} belongs to a member that has run, but there is no log in {}", data_dir, o.config.effective_wal_dir()));
 }
@@ -171,33 +171,18 @@ base::Result<Bootstrapped> begin_again(const BootstrapOptions& o, const wal::Met
   return boot;
 }
 
-/// Finds where to begin reading the log for a database that has applied `applied`. 0 means that there is no database.
-base::Result<wal::Start> find_start(const BootstrapOptions& o, std::uint64_t applied) {
-  auto start = wal::find_start(o.env, o.config.effective_wal_dir(), applied);
-  if (!start && start.error().code == wal::Errc::kSliceOutOfRange) return explain_gap(o.config, o.env, applied, start.error());
-  if (start || start.error().code != wal::Errc::kSnapshotNotFound) return start;
-  return base::Error(Errc::kBadDataDirectory,
-                     fmt::format("failed to find database snapshot file (snap: snapshot file doesn't exist): "
-                                 "the database in {} is missing or older than the log (it has applied index {}): {}; restore the database from a "
-                                 "backup of the same time",
-                                 o.config.effective_data_dir(), applied, start.error().context));
-}
-
 /// The database gets the missing entries again from the log. Usually, these are the last entries before the end of the
 /// process, which this member wrote itself. If there are more, they may come from an older program, or belong to
 /// another history.
 base::Result<> check_replay(const BootstrapOptions& o, const backend::Backend& backend, const std::vector<raft::Entry>& entries) {
   const backend::OpenedState& database = backend.opened();
   const std::string directory = o.config.effective_wal_dir();
-  if (const auto term = other_term(entries, database.consistent_index, database.term))
-    return base::Error(Errc::kBadDataDirectory,
-                       fmt::format("the database in {} has applied entry {} of term {}, but in the log in {} that entry has term {}: the two do "
-                                   "not belong together; restore a database and a log of the same time",
-                                   o.config.effective_data_dir(), database.consistent_index, database.term, directory, *term));
+  ETCDPP_TRY(start_checks(o).check_history({database.consistent_index, database.term}, entries));
   if (const auto unknown = first_unknown_request(entries, database.consistent_index))
     return base::Error(Errc::kBadDataDirectory, fmt::format("the database in {} lacks the entries that the log in {} has after index {}, and cannot apply "
-                                                            "them: there is {} at index {}; restore the database from a backup",
-                                                            o.config.effective_data_dir(), directory, database.consistent_index, unknown->what, unknown->index));
+                                                            "them: there is {} at index {}",
+                                                            o.config.effective_data_dir(), directory, database.consistent_index, unknown->what, unknown->index))
+        .with_next_step("restore the database from a backup");
   o.logger.warn("the database was missing, or older than the log's newest snapshot; the missing entries are applied again from the log",
                 {{"database-index", database.consistent_index}, {"log-index", entries.empty() ? database.consistent_index : entries.back().index}});
   return {};
@@ -242,16 +227,16 @@ base::Result<Bootstrapped> restart(const BootstrapOptions& o, bool restored) {
   const AppliedStateOptions state = state_options(o, boot.cluster_id, boot.member_id);
   const backend::Options database = database_options(state);
   ETCDPP_TRY(take_over_etcd(takeover_options(o), metadata, database));
-  ETCDPP_ASSIGN(repair::Promises promises, promises_of(o, metadata));
+  ETCDPP_ASSIGN(repair::Promises promises, start_checks(o).promises_of(metadata));
   if (promises.floor) ETCDPP_TRY(check_refill(o, promises));
   ETCDPP_TRY(recover_snapshot(o.config, o.env, o.logger));
   // This is checked before an empty database is created, because that would be in the way when the operator restores
   // the right one.
-  if (!o.env.exists(backend::database_path(database.data_dir))) ETCDPP_TRY(find_start(o, 0));
+  if (!o.env.exists(backend::database_path(database.data_dir))) ETCDPP_TRY(start_checks(o).find_wal_start(0));
   ETCDPP_ASSIGN(boot.applied, AppliedState::open(state));
   const AppliedState& applied = *boot.applied;
   const std::uint64_t consistent_index = applied.opened_index();
-  ETCDPP_ASSIGN(wal::Start found, find_start(o, consistent_index));
+  ETCDPP_ASSIGN(wal::Start found, start_checks(o).find_wal_start(consistent_index));
   wal::SnapshotMarker& start = found.marker;
   wal::OpenOptions open;
   open.consistent_index = consistent_index;

@@ -2,13 +2,10 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
-
 #include <etcdpp/backend/database_file.h>
-#include <etcdpp/repair/errc.h>
+#include <etcdpp/base/assert.h>
 #include <etcdpp/repair/known_loss.h>
 #include <etcdpp/wal/layout.h>
-#include <etcdpp/wal/remains.h>
 
 namespace etcdpp::server {
 
@@ -30,14 +27,6 @@ bool members_will_change(const Bootstrapped& boot) {
          std::ranges::any_of(rest, [](const raft::Entry& entry) { return entry.type != raft::EntryType::kNormal; });
 }
 
-base::Error behind_promises(const config::Config& config, const std::string& has, const std::string& had) {
-  return base::Error(
-      repair::Errc::kLogBehindPromises,
-      fmt::format("the log in {} ends with {}, but {} records {}; restore the whole log, or accept the "
-                  "loss, which may include acknowledged writes, with --force-truncate-wal",
-                  config.effective_wal_dir(), has, repair::promises_path(config.effective_data_dir()), had));
-}
-
 }  // namespace
 
 base::Result<> check_known_loss(const BootstrapOptions& options, const std::optional<repair::Promises>& stored) {
@@ -51,32 +40,18 @@ base::Result<> check_known_loss(const BootstrapOptions& options, const std::opti
   if (is_forced(config)) return {};
   // A crash or a full disk may have left only one disk marked. The start fails in any case.
   if (loss.promises_are_outdated()) static_cast<void>(loss.mark_promises_outdated());
-  const auto owner = wal::read_metadata(options.env, config.effective_wal_dir());
-  const bool of_this_member = stored && (!owner || *owner == wal::Metadata{stored->member_id, stored->cluster_id});
-  return loss.check(of_this_member && stored->floor);
-}
-
-base::Result<repair::Promises> promises_of(const BootstrapOptions& options, const wal::Metadata& owner) {
-  ETCDPP_ASSIGN(const auto stored, repair::read_promises(options.env, options.config.effective_data_dir()));
-  if (stored && stored->member_id == owner.node_id && stored->cluster_id == owner.cluster_id) return *stored;
-  return repair::Promises{.member_id = owner.node_id, .cluster_id = owner.cluster_id};
+  return start_checks(options).check_known_loss(stored);
 }
 
 base::Result<> check_segment(const BootstrapOptions& options, const repair::Promises& promises) {
-  if (promises.segment == 0 || accepts_losses(options.config)) return {};
-  ETCDPP_ASSIGN(const std::uint64_t newest, wal::newest_segment(options.env, options.config.effective_wal_dir()));
-  if (newest >= promises.segment) return {};
-  return behind_promises(options.config, fmt::format("segment {:x}", newest),
-                         fmt::format("segment {:x}", promises.segment));
+  return accepts_losses(options.config) ? base::Result<>() : start_checks(options).check_segment(promises);
 }
 
 base::Result<> check_hard_state(const BootstrapOptions& options, const repair::Promises& promises, bool restored,
                                 wal::Wal& log, raft::HardState& state) {
-  if (!promises.exceed(state)) return {};
-  if (!restored && !accepts_losses(options.config))
-    return behind_promises(options.config, fmt::format("term {} and vote {:x}", state.term, state.vote),
-                           fmt::format("term {} and vote {:x}", promises.term, promises.vote));
-  if (state.empty()) return {};  // the member begins again with its first entries
+  if (!restored && !accepts_losses(options.config)) return start_checks(options).check_hard_state(promises, state);
+  // Without a hard state, the member bootstraps again.
+  if (!promises.exceed(state) || state.empty()) return {};
   state.term = promises.term;
   state.vote = promises.vote;
   return log.save(state, {});
@@ -85,6 +60,9 @@ base::Result<> check_hard_state(const BootstrapOptions& options, const repair::P
 base::Result<> record_promises(const BootstrapOptions& options, repair::Promises promises, Bootstrapped& boot) {
   const config::Config& config = options.config;
   const raft::HardState state = boot.raft_storage->hard_state();
+  ETCDPP_ASSERT(promises.member_id == boot.member_id && promises.cluster_id == boot.cluster_id,
+                "the promises file gets the ids of the WAL");
+  ETCDPP_ASSERT(state.empty() || !promises.exceed(state), "a start never takes back a term or a vote");
   promises.term = state.term;
   promises.vote = state.vote;
   promises.segment = wal::parse_segment_name(boot.log->tail_name())->sequence;

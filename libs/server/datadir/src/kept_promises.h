@@ -6,18 +6,20 @@
 #include <etcdpp/base/result.h>
 #include <etcdpp/datadir/bootstrap.h>
 #include <etcdpp/repair/promises.h>
+#include <etcdpp/repair/start_checks.h>
 #include <etcdpp/wal/wal.h>
 
 namespace etcdpp::server {
 
 /// How a start compares the WAL with the promises file (repair/promises.h), and updates that file.
 
+inline repair::StartChecks start_checks(const BootstrapOptions& options) {
+  return {options.env, options.config.effective_data_dir(), options.config.wal_dir};
+}
+
 /// Refuses the files of a member that is known to have lost entries, unless a floor covers the loss or the operator
 /// has accepted it.
 base::Result<> check_known_loss(const BootstrapOptions& options, const std::optional<repair::Promises>& stored);
-
-/// The stored promises if they belong to the owner of the WAL, and otherwise new ones.
-base::Result<repair::Promises> promises_of(const BootstrapOptions& options, const wal::Metadata& owner);
 
 /// Refuses a WAL that has lost its newest segment. Call it before the WAL is opened, which may begin a segment.
 base::Result<> check_segment(const BootstrapOptions& options, const repair::Promises& promises);

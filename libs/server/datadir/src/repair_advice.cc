@@ -5,6 +5,7 @@
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/rfc3339.h>
 #include <etcdpp/base/shell_command.h>
+#include <etcdpp/repair/errc.h>
 #include <etcdpp/repair/known_loss.h>
 #include <etcdpp/wal/wal.h>
 
@@ -32,15 +33,29 @@ std::string manual_steps(const config::Config& config, const repair::Examination
 
 }  // namespace
 
+bool is_truncated_wal(const base::Error& cause) {
+  return cause.code == wal::Errc::kLogEndsEarly || cause.code == repair::Errc::kLogBehindPromises;
+}
+
 std::string repair_advice(const config::Config& config, base::Env& env, repair::Reason reason,
-                          const repair::Examination& found) {
+                          const repair::Examination& found, const base::Error& cause) {
+  const std::string wal_dir = config.effective_wal_dir();
+  const bool has_wal = wal::exists(env, wal_dir);
   std::string by_hand = manual_steps(config, found);
   const repair::KnownLoss loss(env, config.effective_data_dir(), config.wal_dir);
   if (loss.any() && found.facts.has_other_voters)
     by_hand += fmt::format(". If the others cannot regain a quorum, stop them, and add their data directories to `{}`",
                            command_to_recover(config));
-  if (!loss.check(found.facts.floor.has_value()) && reason != repair::Reason::kForced)
+  const bool has_lost_entries = is_truncated_wal(cause) || !loss.check(found.facts.floor.has_value());
+  // The flag cannot continue a member's files without any WAL.
+  const bool can_force = reason != repair::Reason::kForced && (has_wal || found.promises.member_id == 0);
+  if (has_lost_entries && can_force)
     by_hand += ". To accept the loss of acknowledged writes instead, start once with --force-truncate-wal";
+  if (has_wal && found.facts.log_damaged)
+    by_hand += ". To see the damage, run: " + base::ShellCommand("waldump").word("--verify").path(wal_dir).text();
+  // Only the promises file records the --wal-dir of the last start.
+  if (!has_wal && !found.facts.highest_term && found.facts.obstacle == repair::Reason::kNone && !loss.any())
+    by_hand = "if its WAL is only in another directory, name that with --wal-dir. Otherwise, " + by_hand;
   switch (reason) {
     case repair::Reason::kNone:
       return "Next step: " + by_hand;
@@ -50,9 +65,7 @@ std::string repair_advice(const config::Config& config, base::Env& env, repair::
                    ? "The last start had no --wal-dir, so leave that flag out"
                    : "The last start had --wal-dir " + base::shell_word(found.promises.wal_dir) + ", so give that flag";
       return fmt::format("Nothing is repaired, because the disk of {} may not be mounted: mount it. If it is lost: {}",
-                         loss.is_fenced() || wal::exists(env, config.effective_wal_dir()) ? config.effective_data_dir()
-                                                                                          : config.effective_wal_dir(),
-                         by_hand);
+                         loss.is_fenced() || has_wal ? config.effective_data_dir() : wal_dir, by_hand);
     case repair::Reason::kForeignFiles:
       return "Nothing is repaired, because the directory has files of etcd or of another member. If the right files "
              "are lost: " +
@@ -79,7 +92,7 @@ std::string repair_advice(const config::Config& config, base::Env& env, repair::
           "A repair keeps the old files, and the disk of {} has no space for new ones beside them: free disk space, "
           "and start "
           "again. Otherwise: {}",
-          found.facts.room_for_log ? config.effective_data_dir() : config.effective_wal_dir(), by_hand);
+          found.facts.room_for_log ? config.effective_data_dir() : wal_dir, by_hand);
   }
   return by_hand;
 }

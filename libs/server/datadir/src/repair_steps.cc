@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <etcdpp/base/assert.h>
 #include <etcdpp/base/failpoint.h>
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/repair/set_aside.h>
@@ -45,6 +46,7 @@ base::Result<> copy_wal_tail(const BootstrapOptions& o, const repair::Promises& 
 /// from starting on that WAL.
 base::Result<> create_new_wal(const BootstrapOptions& o, const backend::Options& database,
                               const repair::Promises& promises, const repair::SetAside& aside) {
+  ETCDPP_ASSERT(promises.underway->is_set_aside, "the old WAL is moved away before a new one is created");
   ETCDPP_ASSIGN(const auto opened, backend::Backend::open(database));
   const std::string directory = o.config.effective_wal_dir(), unfinished = directory + "/repair.tmp";
   ETCDPP_TRY(o.env.remove_tree(unfinished));
@@ -67,6 +69,7 @@ base::Result<> create_new_wal(const BootstrapOptions& o, const backend::Options&
 
 base::Result<> finish_repair(const BootstrapOptions& options, const backend::Options& database,
                              repair::PromiseFile& file) {
+  ETCDPP_ASSERT(file.promises() && file.promises()->underway, "a repair is recorded before any file is moved");
   repair::Promises promises = *file.promises();
   const Method method = promises.underway->method;
   const std::string data_dir = options.config.effective_data_dir();

@@ -5,19 +5,19 @@
 #include <etcdpp/backend/database_file.h>
 #include <etcdpp/exchange/import.h>
 #include <etcdpp/repair/restore_in_place.h>
+#include <etcdpp/repair/start_checks.h>
 #include <etcdpp/state/divergence.h>
 #include <etcdpp/wal/layout.h>
 
-#include "database_position.h"
 #include "directory_lock.h"
 
 namespace etcdpp::server {
 
 namespace {
 
-base::Result<DatabasePosition> position_of_etcd_database(base::Env& env, const std::string& path) {
+base::Result<repair::DatabasePosition> position_of_etcd_database(base::Env& env, const std::string& path) {
   ETCDPP_ASSIGN(const auto import, exchange::Import::open(env, path));
-  return DatabasePosition{.index = import->facts().consistent_index, .term = import->facts().term};
+  return repair::DatabasePosition{.index = import->facts().consistent_index, .term = import->facts().term};
 }
 
 /// etcdutl writes `member/snap/db`, which does not replace the database of the old member.
@@ -41,7 +41,7 @@ base::Result<bool> adopt_restored_files(const BootstrapOptions& options) {
   const bool by_etcdutl = env.exists(etcd_database);
   if (!by_etcdutl && !repair::was_restored(env, data_dir)) return false;
   const auto database =
-      by_etcdutl ? position_of_etcd_database(env, etcd_database) : read_database_position(env, data_dir);
+      by_etcdutl ? position_of_etcd_database(env, etcd_database) : repair::read_database_position(env, data_dir);
   if (!database || database->term != repair::kRestoreTerm) return false;
   const auto restore = repair::find_fresh_restore(env, data_dir, config.wal_dir, database->index);
   if (!restore) return false;

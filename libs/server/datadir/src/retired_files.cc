@@ -4,10 +4,9 @@
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/datadir/self_repair.h>
 #include <etcdpp/repair/promises.h>
+#include <etcdpp/repair/start_checks.h>
 #include <etcdpp/state/replacement.h>
 #include <etcdpp/wal/wal.h>
-
-#include "database_position.h"
 
 namespace etcdpp::server {
 
@@ -32,7 +31,8 @@ std::optional<repair::Finding> find_retired_files(const config::Config& config, 
     return repair::Finding{
         kKind, replacement_path(config) + " says that member " + base::hex(request->old_id) + " has lost its promises"};
   if (config.self_repair != "replace" || has_member(config, env)) return std::nullopt;
-  if (const auto database = read_database_position(env, config.effective_data_dir()); database && database->index == 0)
+  if (const auto database = repair::read_database_position(env, config.effective_data_dir());
+      database && database->index == 0)
     return std::nullopt;
   return repair::Finding{kKind, config.effective_data_dir() + " has a database, but neither log nor promises"};
 }

@@ -1,15 +1,18 @@
 #include <etcdpp/datadir/self_repair.h>
 
-#include <etcdpp/backend/database_file.h>
+#include <algorithm>
+
+#include <etcdpp/base/assert.h>
 #include <etcdpp/base/failpoint.h>
 #include <etcdpp/base/rfc3339.h>
 #include <etcdpp/base/storage_fault.h>
-#include <etcdpp/raft/errc.h>
 #include <etcdpp/repair/errc.h>
 #include <etcdpp/repair/examine.h>
 #include <etcdpp/repair/known_loss.h>
 #include <etcdpp/repair/set_aside.h>
+#include <etcdpp/repair/start_checks.h>
 #include <etcdpp/state/errc.h>
+#include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/wal.h>
 
 #include "directory_lock.h"
@@ -21,32 +24,6 @@ namespace {
 
 using repair::Action;
 using Kind = repair::Finding::Kind;
-
-bool is_wal_error(const base::Error& error) {
-  return error.code.category() == make_error_code(wal::Errc::kBadRecord).category();
-}
-
-/// An I/O error of a start may also come from a write, or from another file.
-bool has_unreadable_database(const RepairOptions& o) {
-  const auto file = o.env.open(backend::database_path(o.config.effective_data_dir()), base::OpenMode::kReadOnly);
-  if (!file) return false;
-  base::Bytes piece(std::size_t{1} << 20, '\0');
-  for (std::uint64_t offset = 0;; offset += piece.size()) {
-    const auto read = (*file)->read_at(offset, piece.data(), piece.size());
-    if (!read) return base::is_corrupt_or_unreadable(read.error());
-    if (*read < piece.size()) return false;
-  }
-}
-
-std::optional<Kind> kind_of(const RepairOptions& o, const base::Error& error) {
-  if (shows_damage(error)) return Kind::kDatabase;
-  if (is_wal_error(error) && base::storage_fault(error) != base::StorageFault::kNone) return Kind::kLogRefused;
-  if (error.code == repair::Errc::kLogBehindPromises) return Kind::kLogRefused;
-  if (error.code == repair::Errc::kFloorLost || error.code == raft::Errc::kLostEntries) return Kind::kRolledBack;
-  if (base::is_corrupt_or_unreadable(error)) return has_unreadable_database(o) ? Kind::kDatabase : Kind::kUnclear;
-  if (error.code == Errc::kBadDataDirectory || error.code == wal::Errc::kSnapshotNotFound) return Kind::kUnclear;
-  return std::nullopt;
-}
 
 repair::Setting setting_of(const RepairOptions& o) {
   const config::Config& config = o.config;
@@ -63,12 +40,24 @@ repair::Setting setting_of(const RepairOptions& o) {
           .segment_size_bytes = o.wal_segment_size};
 }
 
+bool has_lost_entries(const RepairOptions& o, const repair::Facts& facts, Kind finding, const base::Error& cause) {
+  // A wrong --wal-dir proves no loss, and neither does a read error.
+  if (facts.obstacle != repair::Reason::kNone || !facts.has_other_voters || facts.end_of_log) return false;
+  if (is_truncated_wal(cause)) return true;
+  // Without any WAL, etcd would start as a new member with the old id.
+  const auto names = o.env.list(o.config.effective_wal_dir());
+  const bool wal_is_missing = names ? std::ranges::none_of(*names, wal::has_segment_suffix)
+                                    : base::storage_fault(names.error()) == base::StorageFault::kMissing;
+  return wal_is_missing && (facts.highest_term || finding == Kind::kRolledBack);
+}
+
 RepairPlan plan_for(const RepairOptions& o, const repair::Finding& finding, const base::Error& cause) {
   RepairPlan plan{.decision = {}, .finding = finding, .promises = {}, .refusal = cause};
   const auto found = repair::examine(o.env, setting_of(o), finding.kind);
   if (!found) {
     plan.decision.action = Action::kRefuse;
-    plan.refusal.context += ". Nothing is repaired, because of this error: " + found.error().message();
+    plan.refusal.context += ". Nothing is repaired, because of this error: " + found.error().cause();
+    if (!found.error().next_step.empty()) plan.refusal.next_step = found.error().next_step;
     return plan;
   }
   plan.promises = found->promises;
@@ -76,15 +65,11 @@ RepairPlan plan_for(const RepairOptions& o, const repair::Finding& finding, cons
   if (plan.promises.underway && finding.kind == Kind::kUnclear) return plan;
   plan.decision = repair::decide(found->facts);
   const repair::Reason reason = plan.decision.reason;
-  const repair::Facts& facts = found->facts;
-  // A read error proves no loss, and neither does a wrong --wal-dir.
-  const bool ends_early = cause.code == wal::Errc::kLogEndsEarly || cause.code == repair::Errc::kLogBehindPromises;
-  plan.lost_entries =
-      ends_early && !facts.end_of_log && facts.has_other_voters && facts.obstacle == repair::Reason::kNone;
+  plan.lost_entries = has_lost_entries(o, found->facts, finding.kind, cause);
   // The refusals of a takeover say more than a repair could.
   const bool has_advice = reason == repair::Reason::kForeignFiles && finding.kind == Kind::kUnclear;
   if (plan.decision.action != Action::kNone && !has_advice)
-    plan.refusal.context += ". " + repair_advice(o.config, o.env, reason, *found);
+    plan.refusal.next_step = repair_advice(o.config, o.env, reason, *found, cause);
   return plan;
 }
 
@@ -97,9 +82,7 @@ repair::Method method_of(Action action) {
 }  // namespace
 
 bool shows_damage(const base::Error& error) {
-  // An errno does not tell which file it is about.
-  return base::storage_fault(error) == base::StorageFault::kCorrupt && !base::is_system_error(error) &&
-         !is_wal_error(error);
+  return repair::is_database_corruption(error);
 }
 
 bool has_member(const config::Config& config, base::Env& env) {
@@ -109,14 +92,10 @@ bool has_member(const config::Config& config, base::Env& env) {
 }
 
 RepairPlan plan_repair(const RepairOptions& options, const base::Error& refused) {
-  const std::optional<Kind> kind = kind_of(options, refused);
+  const repair::StartChecks checks(options.env, options.config.effective_data_dir(), options.config.wal_dir);
+  const std::optional<Kind> kind = refused.code == Errc::kBadDataDirectory ? Kind::kUnclear : checks.classify(refused);
   if (!kind) return {.decision = {}, .finding = {}, .promises = {}, .refusal = refused};
-  // What follows these words is advice for an operator, which a repair makes needless.
-  std::string what = refused.message();
-  for (const char* advice :
-       {"; to see what is there", ". If the log is elsewhere", "; restore the ", ". Put this file"})
-    what = what.substr(0, what.find(advice));
-  return plan_for(options, {*kind, std::move(what)}, refused);
+  return plan_for(options, {*kind, refused.cause()}, refused);
 }
 
 RepairPlan plan_repair(const RepairOptions& options, const repair::Finding& finding) {
@@ -135,6 +114,7 @@ base::Result<> carry_out(const RepairOptions& options, const RepairPlan& plan) {
   const std::string data_dir = options.config.effective_data_dir();
   ETCDPP_ASSIGN(const auto lock, lock_directory(options.env, data_dir));
   const Action action = plan.decision.action;
+  ETCDPP_ASSERT(action != Action::kNone && action != Action::kRefuse, "only a repair is carried out");
   const repair::Method method = method_of(action);
   const std::int64_t now = options.clock.wall_milliseconds();
   repair::Promises promises = plan.promises;

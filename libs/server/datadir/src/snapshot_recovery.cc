@@ -2,16 +2,10 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
-
 #include <etcdpp/backend/received_database.h>
-#include <etcdpp/base/shell_command.h>
-#include <etcdpp/state/errc.h>
-#include <etcdpp/wal/errc.h>
+#include <etcdpp/repair/start_checks.h>
 #include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/wal.h>
-
-#include "database_position.h"
 
 namespace etcdpp::server {
 
@@ -51,7 +45,7 @@ base::Result<> recover_snapshot(const config::Config& config, base::Env& env, ba
   ETCDPP_ASSIGN(const auto received, backend::received_databases(env, data_dir));
   if (!received.empty()) {
     ETCDPP_ASSIGN(const wal::SnapshotMarker newest, wal::newest_snapshot(env, config.effective_wal_dir()));
-    ETCDPP_ASSIGN(const DatabasePosition database, read_database_position(env, data_dir));
+    ETCDPP_ASSIGN(const repair::DatabasePosition database, repair::read_database_position(env, data_dir));
     const SnapshotRecovery recovery = decide_recovery(newest.index, database.index, received);
     if (recovery.unexplained) return {};
     if (recovery.install) {
@@ -63,17 +57,6 @@ base::Result<> recover_snapshot(const config::Config& config, base::Env& env, ba
   ETCDPP_ASSIGN(const std::size_t removed, backend::remove_received(env, data_dir));
   if (removed != 0) logger.info("removed databases of snapshots that were not accepted before the process ended", {{"files", removed}});
   return {};
-}
-
-base::Error explain_gap(const config::Config& config, base::Env& env, std::uint64_t consistent_index, base::Error error) {
-  const auto newest = wal::newest_snapshot(env, config.effective_wal_dir());
-  if (!newest || newest->index <= consistent_index) return error;
-  const std::string own = wal::own_directory(config.effective_data_dir());
-  return base::Error(Errc::kBadDataDirectory,
-                     fmt::format("the log in {} continues after index {}, but the database in {} has applied only index {}, and {}/{} is missing: it is "
-                                 "the database that another member had sent. Put this file back, or replace this member with `{}` ({})",
-                                 config.effective_wal_dir(), newest->index, own, consistent_index, own, backend::received_file(newest->index),
-                                 base::ShellCommand("etcdppctl").word("member").word("replace").word(config.name).text(), error.message()));
 }
 
 }  // namespace etcdpp::server

@@ -4,13 +4,13 @@
 #include <optional>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <etcdpp/backend/database_file.h>
 #include <etcdpp/backend/fresh_database.h>
 #include <etcdpp/base/failpoint.h>
 #include <etcdpp/base/human_bytes.h>
 #include <etcdpp/base/shell_command.h>
+#include <etcdpp/base/storage_fault.h>
 #include <etcdpp/bolt/errc.h>
 #include <etcdpp/bolt/reader.h>
 #include <etcdpp/config/duration.h>
@@ -20,6 +20,7 @@
 #include <etcdpp/exchange/import.h>
 #include <etcdpp/repair/known_loss.h>
 #include <etcdpp/repair/promises.h>
+#include <etcdpp/repair/start_checks.h>
 #include <etcdpp/state/apply/applier.h>
 #include <etcdpp/state/entry/entry_decoder.h>
 #include <etcdpp/state/entry/legacy_request.h>
@@ -29,7 +30,6 @@
 
 #include <etcdserverpb/raft_internal.pb.h>
 
-#include "database_position.h"
 #include "v2_store.h"
 
 namespace etcdpp::server {
@@ -42,6 +42,8 @@ constexpr base::Duration kTellEach = std::chrono::seconds(1);
 base::Error refused(const std::string& database, const std::string& why) {
   return base::Error(Errc::kBadDataDirectory, fmt::format("{}: etcd's database cannot be taken over: {}", database, why));
 }
+
+repair::StartChecks checks_for(const TakeoverOptions& o) { return {o.env, o.config.effective_data_dir(), o.config.wal_dir}; }
 
 /// While etcd runs, it holds a lock on the newest segment of its log.
 base::Result<std::unique_ptr<base::File>> lock_log(const TakeoverOptions& o, const std::string& database) {
@@ -91,10 +93,6 @@ base::Result<> check_version(const TakeoverOptions& o, const std::string& databa
 }
 
 base::Result<> check_facts(const TakeoverOptions& o, const std::string& database, const exchange::EtcdFacts& facts, const wal::Metadata& metadata) {
-  if (std::ranges::find(facts.members, base::hex(metadata.node_id)) == facts.members.end())
-    return refused(database, fmt::format("member {:x}, to which the log belongs, is not among the members of the cluster ({}). Either it was removed, or the database belongs to "
-                                         "another cluster; use the database and the log of one member", metadata.node_id,
-                                         facts.members.empty() ? "none" : base::printable(fmt::format("{}", fmt::join(facts.members, ", ")))));
   if (facts.downgrading)
     return refused(database, "the cluster is being downgraded; start etcd on it, `etcdctl downgrade cancel`, and stop it");
   return check_version(o, database, facts, metadata.node_id);
@@ -137,9 +135,7 @@ base::Result<> check_log(const TakeoverOptions& o, const std::string& database, 
   if (end < facts.consistent_index && !o.config.force_truncate_wal)
     return refused(database, fmt::format("it has applied index {}, but the log in {} ends at index {}, so synced data is missing from the log; restore the whole "
                                          "log, or accept the loss with --force-truncate-wal", facts.consistent_index, directory, end));
-  if (const auto term = other_term(read.entries, facts.consistent_index, facts.term))
-    return refused(database, fmt::format("it has applied entry {} of term {}, but in the log in {} that entry has term {}; use a database and a log of the same member and time",
-                                         facts.consistent_index, facts.term, directory, *term));
+  ETCDPP_TRY(checks_for(o).check_history({facts.consistent_index, facts.term}, read.entries));
   if (const auto unknown = first_unknown_request(read.entries, facts.consistent_index))
     return refused(database, fmt::format("the log contains {} at index {}, which the database (at index {}) has not applied yet; start etcd on the directory once more, and "
                                          "stop it with SIGTERM", unknown->what, unknown->index, facts.consistent_index));
@@ -195,25 +191,24 @@ base::Result<> set_aside(const TakeoverOptions& o, const std::string& from, std:
 /// If the file is damaged, its rows can perhaps be rescued. If the system does not allow us to read it, it is not
 /// damaged.
 base::Error unreadable(const std::string& database, const base::Error& error) {
-  if (error.code.category() == std::generic_category() || error.code.category() == std::system_category()) return error;
-  return refused(database, error.message() + "; " + exchange::advice_on_damage(database));
+  if (base::is_system_error(error)) return error;
+  return refused(database, error.cause()).with_next_step(exchange::advice_on_damage(database));
 }
 
 /// etcd's file cannot be opened. If there is a database of etcdpp, the member may not need it.
 base::Error cannot_open(const TakeoverOptions& o, const std::string& database, const base::Error& error) {
   base::Error why = unreadable(database, error);
   if (why.code == Errc::kBadDataDirectory && o.env.exists(backend::database_path(o.config.effective_data_dir())))
-    why.context += ". To continue with the database of etcdpp, which is also here, run " + move_away(o.env, database);
+    why.next_step += ". To continue with the database of etcdpp, which is also here, run " + move_away(o.env, database);
   return why;
 }
 
 /// Somebody has started etcd on a directory of etcdpp, and it has run. This says which database counts.
-base::Error two_databases(const TakeoverOptions& o, const std::string& theirs, const exchange::EtcdFacts& facts, const std::string& ours, const DatabasePosition& own) {
-  const std::string both = fmt::format("there is also {}, with another index: it has entry {}, and etcd's has entry {}. ", ours, own.index, facts.consistent_index);
+std::string advice_on_two_databases(const TakeoverOptions& o, const exchange::EtcdFacts& facts, std::uint64_t own_index) {
   // An etcd that was not told where the log is has begun a cluster of its own.
-  if (facts.consistent_index > own.index && wal::has_entry(o.env, o.config.effective_wal_dir(), facts.consistent_index, facts.term))
-    return refused(theirs, both + "etcd has continued this member's log, so its database is the newer one. To take it over, run " + move_away(o.env, ours) + ", and start again");
-  return refused(theirs, both + "etcd has not continued this member's log, so its database lacks data. Run " + move_away(o.env, theirs) + ", and start again");
+  if (facts.consistent_index > own_index && wal::has_entry(o.env, o.config.effective_wal_dir(), facts.consistent_index, facts.term))
+    return "etcd has continued this member's log, so its database is the newer one. To take it over, run " + move_away(o.env, o.config.paths().database()) + ", and start again";
+  return "etcd has not continued this member's log, so its database lacks data. Run " + move_away(o.env, o.config.paths().etcd_database()) + ", and start again";
 }
 
 }  // namespace
@@ -225,12 +220,6 @@ std::optional<UnknownRequest> first_unknown_request(const std::vector<raft::Entr
     if (auto unknown = unknown_request(entry, decoder)) return UnknownRequest{entry.index, *std::move(unknown)};
   }
   return std::nullopt;
-}
-
-std::optional<raft::Term> other_term(const std::vector<raft::Entry>& entries, std::uint64_t index, raft::Term term) {
-  const auto entry = std::ranges::find(entries, index, &raft::Entry::index);
-  if (term == 0 || entry == entries.end() || entry->term == term) return std::nullopt;
-  return entry->term;
 }
 
 base::Result<> remove_empty_etcd_database(const TakeoverOptions& o) {
@@ -263,16 +252,14 @@ base::Result<Takeover> examine_takeover(const TakeoverOptions& o, const wal::Met
   plan.import = std::move(*import);
   const exchange::EtcdFacts& facts = plan.import->facts();
 
-  const std::string ours = backend::database_path(database.data_dir);
-  if (o.env.exists(ours)) {
-    ETCDPP_ASSIGN(const DatabasePosition own, read_database_position(o.env, database.data_dir));
-    // An interrupted takeover has created this database.
-    plan.copied_before = own.index == facts.consistent_index && own.term == facts.term;
-    if (plan.copied_before) return plan;
-    if (own.index != 0) return two_databases(o, from, facts, ours, own);
-    // The database of etcdpp has never applied an entry. It comes from a start that was refused.
-    plan.useless = ours;
-  }
+  ETCDPP_ASSIGN(const repair::DatabasePosition own, repair::read_database_position(o.env, database.data_dir));
+  if (const auto checked = checks_for(o).check_etcd_database({{facts.consistent_index, facts.term}, facts.members}, own, metadata); !checked)
+    return own.index == 0 ? checked.error() : checked.error().with_next_step(advice_on_two_databases(o, facts, own.index));
+  // An interrupted takeover has created this database.
+  plan.copied_before = own.index != 0;
+  if (plan.copied_before) return plan;
+  // The database of etcdpp has never applied an entry. It comes from a start that was refused.
+  if (const std::string ours = backend::database_path(database.data_dir); o.env.exists(ours)) plan.useless = ours;
   ETCDPP_TRY(check_facts(o, from, facts, metadata));
   ETCDPP_TRY(check_log(o, from, facts));
   return plan;

@@ -67,8 +67,4 @@ struct UnknownRequest {
 };
 std::optional<UnknownRequest> first_unknown_request(const std::vector<raft::Entry>& entries, std::uint64_t applied);
 
-/// The term of the entry at `index`, if the log has this entry with a term other than `term`. The database and the log
-/// then belong to different histories.
-std::optional<raft::Term> other_term(const std::vector<raft::Entry>& entries, std::uint64_t index, raft::Term term);
-
 }  // namespace etcdpp::server

@@ -58,4 +58,8 @@ class DatabaseFile {
   std::unique_ptr<PageReader> pages_;
 };
 
+/// Checks that this release can open the database at `path` for this member, as Backend::open() does. Errors:
+/// kNewerFormat, kNotADatabase and kOtherMember.
+base::Result<> check_identity(const std::string& path, const DatabaseFile::Identity& found, std::uint64_t cluster_id, std::uint64_t member_id);
+
 }  // namespace etcdpp::backend

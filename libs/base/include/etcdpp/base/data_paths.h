@@ -49,8 +49,6 @@ class DataPaths {
   std::string diverged() const { return in_member(kDiverged); }
   /// Exists until the leader has sent a repaired member all data again.
   std::string refilling() const { return in_member(kRefilling); }
-  /// Exists if the member has acknowledged more than any of its files records.
-  std::string lost() const { return in_member(kLost); }
   /// Exists while the member is changing to a new id.
   std::string replacing() const { return in_member("REPLACING"); }
   /// Exists if the directory was restored from a backup.

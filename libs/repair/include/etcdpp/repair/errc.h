@@ -18,6 +18,8 @@ enum class Errc {
   kNoReport,
   /// A running member has found damage, and will not repair it.
   kNotRepaired,
+  /// The WAL and the database may each be intact, but cannot be used together.
+  kFilesMismatch,
 };
 
 std::error_code make_error_code(Errc code);

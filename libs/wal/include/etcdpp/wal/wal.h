@@ -276,6 +276,8 @@ base::Result<Start> find_start(base::Env& env, const std::string& directory, std
 
 /// Reads everything after `start`, without locks and without changes. A torn tail is tolerated.
 base::Result<ReadResult> read_all(base::Env& env, const std::string& directory, const SnapshotMarker& start);
+/// Like read_all(), but it fails as Wal::open() would beside a database that has applied `consistent_index`.
+base::Result<ReadResult> read_as_open(base::Env& env, const std::string& directory, const SnapshotMarker& start, std::uint64_t consistent_index);
 
 /// Cuts a torn tail off the last segment, and keeps a copy as `<segment>.broken`. Returns whether there was one. If
 /// there is damage that no crash explains, this fails and changes nothing.

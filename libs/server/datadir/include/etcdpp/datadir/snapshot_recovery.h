@@ -22,7 +22,7 @@ struct SnapshotRecovery {
   /// This received database takes the place of the member's own.
   std::optional<std::uint64_t> install = std::nullopt;
   /// The marker has neither a received database nor one that contains it. Nothing is removed. Either the database is lost
-  /// or older, and the log still has all entries since then; or the start is refused (explain_gap()).
+  /// or older, and the log still has all entries since then; or the start is refused (repair/start_checks.h).
   bool unexplained = false;
 
   friend bool operator==(const SnapshotRecovery&, const SnapshotRecovery&) = default;
@@ -36,10 +36,6 @@ SnapshotRecovery decide_recovery(std::uint64_t newest_marker, std::uint64_t cons
 /// database is opened. It may be repeated after a crash. Usually there is nothing to do, and it only lists two
 /// directories.
 base::Result<> recover_snapshot(const config::Config& config, base::Env& env, base::Logger& logger);
-
-/// The log does not continue from what the database has applied, and `error` says so. If that is because a received
-/// database is missing, the result names its file. Otherwise, it is `error`.
-base::Error explain_gap(const config::Config& config, base::Env& env, std::uint64_t consistent_index, base::Error error);
 
 /// The name in member/snap of a bbolt file that is arriving. As in etcd, a start removes every file that begins like this.
 inline constexpr std::string_view kBodyPrefix = "tmp";
