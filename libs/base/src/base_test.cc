@@ -15,9 +15,17 @@
 #include <etcdpp/base/mailbox.h>
 #include <etcdpp/base/random.h>
 #include <etcdpp/base/remove_in_pieces.h>
+#include <etcdpp/base/result.h>
 #include <etcdpp/base/worker.h>
 
 using namespace etcdpp::base;
+
+TEST_CASE("error: an outer layer replaces the next step or the context, and keeps the other") {
+  const auto inner = etcdpp::base::Error(std::make_error_code(std::errc::io_error), "file").with_next_step("try again");
+  CHECK(inner.message() == inner.cause() + "; try again");
+  CHECK(inner.with_next_step("Mount it").details() == "file. Mount it");
+  CHECK(inner.with_context("disk").details() == "disk; try again");
+}
 
 TEST_CASE("crc32c: the processor, the tables and the known value agree") {
   CHECK(crc32c(0, "123456789") == 0xe3069283u);

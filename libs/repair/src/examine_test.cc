@@ -2,7 +2,9 @@
 
 #include <doctest/doctest.h>
 
+#include <etcdpp/repair/errc.h>
 #include <etcdpp/repair/known_loss.h>
+#include <etcdpp/repair/start_checks.h>
 #include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/remains.h>
 #include <etcdpp/wal/wal.h>
@@ -79,6 +81,41 @@ struct Written {
   raft::Index commit = 0;
   std::size_t last_batch = 0;
 };
+
+TEST_CASE("start checks: a lost segment, a lost term and a fence each lead to a repair of the WAL") {
+  Written written(1);
+  const StartChecks checks(written.env, "/data", "");
+  const raft::HardState state{written.promises.term, written.promises.vote, 0};
+  CHECK(checks.check_segment(written.promises));
+  CHECK(checks.check_hard_state(written.promises, state));
+  CHECK(checks.check_known_loss(written.promises));
+
+  ++written.promises.segment;
+  ++written.promises.term;
+  REQUIRE(KnownLoss(written.env, "/data", "").fence());
+  for (const base::Result<>& checked :
+       {checks.check_segment(written.promises), checks.check_hard_state(written.promises, state),
+        checks.check_known_loss(written.promises)}) {
+    REQUIRE(!checked);
+    CHECK((checks.classify(checked.error()) == Finding::Kind::kLogRefused));
+    CHECK(!checked.error().cause().contains("--force"));
+  }
+  CHECK(!checks.classify(base::Error(std::make_error_code(std::errc::not_enough_memory))));
+}
+
+TEST_CASE("start checks: a dry run compares a database of etcd with the WAL") {
+  Written written(1);
+  const StartChecks checks(written.env, "/data", "");
+  const auto code_for = [&](DatabasePosition position, const std::string& member) {
+    const auto checked = checks.dry_run(EtcdDatabase{position, {member}});
+    return checked ? std::error_code() : checked.error().code;
+  };
+  const raft::Entry& last = written.entries.back();
+  CHECK(!code_for({last.index, last.term}, "1"));
+  CHECK(code_for({last.index, last.term}, "2") == make_error_code(Errc::kFilesMismatch));
+  CHECK(code_for({last.index, last.term + 1}, "1") == make_error_code(Errc::kFilesMismatch));
+  CHECK(code_for({last.index + 1, last.term}, "1") == make_error_code(wal::Errc::kLogEndsEarly));
+}
 
 TEST_CASE("examine: whatever the damage, the floor covers the log, and what is called intact is right") {
   int exact = 0, unbounded = 0, rests = 0;

@@ -75,6 +75,7 @@ std::string repair_advice(const config::Config& config, base::Env& env, repair::
     case repair::Reason::kOff:
       return "With --self-repair=refill, the member repairs itself, and keeps the old files. Otherwise: " + by_hand;
     case repair::Reason::kOnlyVoter:
+      if (!has_wal && !cause.next_step.empty()) return cause.next_step;  // it says how to restore the database alone
       return "No other voter is known that could refill this member: " + by_hand;
     case repair::Reason::kPromisesUnknown:
       return "The member no longer knows its votes, so it needs a new id: " + by_hand;
