@@ -39,7 +39,7 @@ etcdpp_add_fuzz_target(archive_objects SOURCE archive_objects.cc LIBRARIES base 
   SEEDS tests/fuzz/archive_objects.txt SECONDS 1 MAX_SIZE 512)
 if(TARGET fuzz_archive_objects)
   set(archive "${CMAKE_SOURCE_DIR}/libs/backup/archive")
-  target_sources(fuzz_archive_objects PRIVATE "${archive}/src/names.cc" "${archive}/src/chunk.cc")
+  target_sources(fuzz_archive_objects PRIVATE "${archive}/src/names.cc" "${archive}/src/chunk.cc" "${archive}/src/number_file.cc")
   target_include_directories(fuzz_archive_objects PRIVATE "${archive}/include" "${archive}/src")
   set_target_properties(fuzz_archive_objects PROPERTIES UNITY_BUILD ON)
 endif()

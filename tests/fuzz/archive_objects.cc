@@ -1,4 +1,4 @@
-// Any bytes as the name of an object in an archive, or as the contents of a chunk, are read or refused.
+// Any bytes as the name of an object in an archive, as a chunk or as ARCHIVE-TIMES, are read or refused.
 
 #include <cstdint>
 #include <cstdlib>
@@ -8,6 +8,7 @@
 #include <support/fault_env.h>
 
 #include "chunk.h"
+#include "number_file.h"
 
 namespace {
 
@@ -27,6 +28,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string line = bytes.substr(0, bytes.find('\n'));
   static_cast<void>(archive::parse_timeline(line.substr(0, line.find('/'))));
   static_cast<void>(archive::parse_item(line.substr(line.find('/') + 1)));
+
+  test::FaultEnv env;
+  env.plant("/times", archive::encode_number_record({size, 1, 2, 3}) + bytes);
+  if (archive::read_number_file(env, "/times").at(0)[0] != size) std::abort();
 
   const archive::EntryHead head = archive::head_of(bytes);
   const archive::Item item{

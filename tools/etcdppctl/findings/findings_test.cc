@@ -301,6 +301,14 @@ std::vector<Trouble> troubles_of_data() {
       {{"member-damaged"}, [](Report& r) { m(r, 3).metrics.scrub_found_damage = true; }},
       {{"repair-running"}, [](Report& r) { m(r, 3).metrics.refilling = true, only_metrics(m(r, 3), kNoGrpc); }},
       {{"archive-behind"}, [](Report& r) { m(r, 3).metrics.archive_lag_seconds = 90; }},
+      {{"archive-behind"}, [](Report& r) { m(r, 3).metrics.archive_lag_seconds = 9; }},
+      {{"archive-unrestorable"}, [](Report& r) { m(r, 3).metrics.archive_unrestorable = true; }},
+      {{"archive-unchecked"}, [](Report& r) { m(r, 3).metrics.archive_check_pending_seconds = 90; }},
+      {{"archive-encryption-differs"},
+       [](Report& r) {
+         m(r, 1).metrics.archive_recipients = "none";
+         m(r, 3).metrics.archive_recipients = "0123abcd";
+       }},
       {{"files-deleted"},
        [](Report& r) { m(r, 3).metrics.files_deleted = true, lose_leader(m(r, 3)); },
        {"ctl http://10.0.0.3:2379 snapshot save rescued-3.db"}},

@@ -62,7 +62,7 @@ void note_archive(const ClusterReport& report, std::vector<std::string>& notes) 
   };
   const MemberAnswer& best = *std::ranges::max_element(report.members, {}, progress);
   const ScrapedMetrics& metrics = best.metrics;
-  if (!metrics.archives) return;
+  if (!metrics.archives || metrics.archive_unrestorable) return;
   if (metrics.archived_seconds == 0) return notes.push_back(best.title() + " has archived no write since its start.");
   notes.push_back(
       fmt::format("The newest archived write is {} old{}.",

@@ -22,6 +22,7 @@ constexpr std::pair<std::string_view, bool ScrapedMetrics::*> kSwitches[] = {
     {"etcd_server_is_learner", &ScrapedMetrics::learner},
     {"etcd_server_snapshot_apply_in_progress_total", &ScrapedMetrics::installs_snapshot},
     {"etcdpp_archive_interval_seconds", &ScrapedMetrics::archives},
+    {"etcdpp_archive_unrestorable", &ScrapedMetrics::archive_unrestorable},
     {"etcdpp_state_diverged", &ScrapedMetrics::diverged},
     {"etcdpp_scrub_damaged", &ScrapedMetrics::scrub_found_damage},
     {"etcdpp_repair_waiting", &ScrapedMetrics::awaits_repair},
@@ -36,6 +37,7 @@ constexpr std::pair<std::string_view, std::int64_t ScrapedMetrics::*> kNumbers[]
     {"etcd_server_quota_backend_bytes", &ScrapedMetrics::quota_bytes},
     {"etcdpp_archive_interval_seconds", &ScrapedMetrics::archive_interval_seconds},
     {"etcdpp_archive_lag_seconds", &ScrapedMetrics::archive_lag_seconds},
+    {"etcdpp_archive_check_pending_seconds", &ScrapedMetrics::archive_check_pending_seconds},
     {"etcdpp_archive_newest_write_timestamp_seconds", &ScrapedMetrics::archived_seconds},
     {"etcdpp_commit_overdue_seconds", &ScrapedMetrics::commit_overdue_seconds},
     {"etcdpp_wal_write_pending_seconds", &ScrapedMetrics::wal_write_pending_seconds},
@@ -59,6 +61,7 @@ void read_own_state(const MetricSample& sample, ScrapedMetrics& facts) {
   if (sample.name == "etcd_server_version" && facts.program.empty()) facts.program = "etcd";
   if (sample.name == "etcd_server_id") facts.id = id_in(sample, "server_id");
   if (sample.name == "etcdpp_repair_refilling") facts.knows_repairs = true;
+  if (sample.name == "etcdpp_archive_encryption_info") facts.archive_recipients = sample.label("recipients");
   if (sample.name == "etcdpp_time_seconds") facts.time_seconds = whole(sample);
   if (sample.name == "etcdpp_serving") {
     facts.has_diagnostics = true;

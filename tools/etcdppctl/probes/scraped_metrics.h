@@ -60,6 +60,9 @@ struct ScrapedMetrics {
   std::int64_t archived_seconds = 0;  ///< the time of the newest archived write, since 1970; 0 if there is none
   std::int64_t archive_lag_seconds = 0;
   std::int64_t archive_interval_seconds = 0;
+  std::int64_t archive_check_pending_seconds = 0;
+  bool archive_unrestorable = false;
+  std::string archive_recipients{};  ///< a fingerprint, "none", or empty if the member does not report it
 
   std::int64_t quota_bytes = 0;
   bool disk_full = false;

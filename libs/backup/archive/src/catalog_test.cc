@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include <etcdpp/archive/retention.h>
 #include <etcdpp/base/random.h>
 
 namespace etcdpp::archive {
@@ -74,18 +75,45 @@ TEST_CASE("archive coverage: its windows and gaps are what the objects reach and
   }
 }
 
-TEST_CASE("archive coverage: the retention keeps every later moment, and the newest state") {
+TEST_CASE("archive coverage: the order of a listing does not matter") {
   for (std::uint64_t seed = 0; seed < 500; ++seed) {
     CAPTURE(seed);
     base::Random random(seed);
     Catalog catalog = random_catalog(random);
-    const std::set<std::uint64_t> before = reachable_in(catalog);
-    const std::uint64_t oldest = random.below(60);
-    const std::uint64_t needed = catalog.coverage().needed_from(moment_at(oldest).wall_milliseconds);
-    std::erase_if(catalog.items, [&](const Item& item) { return item.end.index < needed; });
-    const std::set<std::uint64_t> after = reachable_in(catalog);
-    for (const std::uint64_t index : before)
-      if (index >= oldest || index == *before.rbegin()) CHECK(after.contains(index));
+    const auto resumption = catalog.coverage().resumption(0);
+    for (Item& item : catalog.items) std::swap(item, catalog.items[random.below(catalog.items.size())]);
+    const Coverage coverage = catalog.coverage();
+    CHECK(coverage.is_ordered());
+    CHECK(coverage.resumption(0) == resumption);
+    const std::set<std::uint64_t> reachable = reachable_in(catalog);
+    for (std::uint64_t index = 0; index < 50; ++index)
+      CHECK(coverage.start_for(index).has_value() == reachable.contains(index));
+  }
+}
+
+TEST_CASE("archive expiry: every later state stays restorable, with the same keys") {
+  for (std::uint64_t seed = 0; seed < 500; ++seed) {
+    CAPTURE(seed);
+    base::Random random(seed);
+    // Objects without encryption, with encryption, and both together.
+    std::vector<Catalog> catalogs{random_catalog(random), random_catalog(random)};
+    for (Item& item : catalogs[1].items) item.encrypted = true;
+    Catalog both = catalogs[0];
+    both.items.insert(both.items.end(), catalogs[1].items.begin(), catalogs[1].items.end());
+    catalogs.push_back(both);
+    Listing listing(both.timeline);
+    for (const Item& item : both.items) listing.add(item, std::nullopt);
+    CHECK_FALSE(plan_expiry(listing, 99).has_value());
+    if (listing.snapshots.empty()) continue;
+    const std::uint64_t cutoff = listing.snapshots[random.below(listing.snapshots.size())].item.end.index;
+    const Expiry expiry = plan_expiry(listing, cutoff).value();
+    for (Catalog& catalog : catalogs) {
+      const std::set<std::uint64_t> before = reachable_in(catalog);
+      std::erase_if(catalog.items, [&](const Item& item) { return expiry.includes(item); });
+      const std::set<std::uint64_t> after = reachable_in(catalog);
+      for (const std::uint64_t index : before)
+        if (index >= cutoff) CHECK(after.contains(index));
+    }
   }
 }
 

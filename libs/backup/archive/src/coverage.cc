@@ -7,23 +7,39 @@ namespace {
 
 constexpr std::uint64_t kMinChunkBytes = 64U << 10;
 
+std::uint64_t end_index_of(const Item& item) {
+  return item.end.index;
+}
+
 }  // namespace
 
 void Coverage::add(const Item& item) {
   if (!item.is_chunk()) {
-    snapshots_.push_back(item);
-    bytes_since_snapshot_ = 0;
+    const auto next = std::ranges::upper_bound(snapshots_, item.end.index, {}, end_index_of);
+    if (next == snapshots_.end()) bytes_since_snapshot_ = 0;
+    snapshots_.insert(next, item);
     return;
   }
   const std::uint64_t known = std::clamp(newest().value_or(wal::Moment{}).index, item.after, item.end.index);
   bytes_since_snapshot_ +=
       std::max(item.bytes, kMinChunkBytes) / (item.end.index - item.after) * (item.end.index - known);
   Run run{item.after, item.end};
-  for (; !runs_.empty() && runs_.back().last.index >= run.after; runs_.pop_back())
-    run.after = std::min(run.after, runs_.back().after);
-  runs_.push_back(run);
-  newest_chunk_ = item;
-  newest_of_member_[item.member_id] = item.end.index;
+  const auto first = std::ranges::lower_bound(runs_, run.after, {}, [](const Run& one) { return one.last.index; });
+  auto next = first;
+  for (; next != runs_.end() && next->after <= item.end.index; ++next) {
+    run.after = std::min(run.after, next->after);
+    if (next->last.index > run.last.index) run.last = next->last;
+  }
+  runs_.insert(runs_.erase(first, next), run);
+  if (!newest_chunk_ || newest_chunk_->end.index <= item.end.index) newest_chunk_ = item;
+  std::uint64_t& of_member = newest_of_member_[item.member_id];
+  of_member = std::max(of_member, item.end.index);
+}
+
+bool Coverage::is_ordered() const {
+  const auto touch = [](const Run& a, const Run& b) { return a.last.index >= b.after; };
+  return std::ranges::is_sorted(snapshots_, {}, end_index_of) &&
+         std::ranges::adjacent_find(runs_, touch) == runs_.end();
 }
 
 const Coverage::Run* Coverage::run_at(std::uint64_t index) const {
@@ -80,11 +96,18 @@ std::optional<std::uint64_t> Coverage::resumption(std::uint64_t member_id) const
   return snapshots_.empty() ? std::nullopt : std::optional(snapshots_.front().end.index);
 }
 
-std::uint64_t Coverage::needed_from(std::int64_t time) const {
-  // It stops at the first younger database, so that one member with a slow clock cannot expire what others have sent.
-  const auto young =
-      std::ranges::find_if(snapshots_, [&](const Item& one) { return one.end.wall_milliseconds > time; });
-  return young == snapshots_.begin() ? 0 : young[-1].end.index;
+bool Coverage::reaches(std::uint64_t index) const {
+  const std::vector<RecoveryWindow> all = windows();
+  return index <= (all.empty() ? 0 : all.back().last.index);
+}
+
+std::optional<std::uint64_t> Coverage::start_for(std::uint64_t index) const {
+  const Run* const run = run_at(index);
+  const std::uint64_t min_start = run != nullptr ? run->after : index;
+  std::optional<std::uint64_t> found;
+  for (const wal::Moment& start : starting_points())
+    if (min_start <= start.index && start.index <= index) found = start.index;
+  return found;
 }
 
 bool fit_together(const wal::Moment& a, const wal::Moment& b) {

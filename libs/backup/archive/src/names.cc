@@ -12,6 +12,8 @@ namespace etcdpp::archive {
 namespace {
 
 constexpr int kHexadecimal = 16;
+/// The top 16 bits of an Item::writer that continues with a fingerprint and 16 random bits.
+constexpr std::uint64_t kFingerprintTag = 0xa9e1;
 
 std::string compact_time(std::int64_t milliseconds) {
   std::string text = base::rfc3339(milliseconds);
@@ -49,6 +51,20 @@ class NameFields {
 };
 
 }  // namespace
+
+KeyId key_of(const Item& item) {
+  if (!item.encrypted) return kNoEncryption;
+  return item.writer >> 48 == kFingerprintTag ? (item.writer >> 16) & 0xffff'ffff : kUnknownKey;
+}
+
+std::uint64_t writer_id(KeyId key, std::uint64_t random) {
+  return key >= kNoEncryption ? random : (kFingerprintTag << 48) | (key << 16) | (random & 0xffff);
+}
+
+std::string key_text(KeyId key) {
+  if (key == kNoEncryption) return "none";
+  return key == kUnknownKey ? "unknown" : fmt::format("{:08x}", key);
+}
 
 std::string id_of(const Timeline& timeline) {
   return fmt::format("{:016x}", timeline.id);

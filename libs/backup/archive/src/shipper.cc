@@ -7,13 +7,31 @@ namespace {
 
 constexpr std::size_t kMaxMoments = 86'400;
 
+bool share_history(const Applied& a, const Applied& b) {
+  if (a.index == b.index) return a.term == b.term && a.revision == b.revision;
+  return fit_together(a, b) && (a.index < b.index ? a.term <= b.term : b.term <= a.term);
+}
+
 }  // namespace
+
+void Shipper::recover(std::span<const Applied> moments) {
+  const std::lock_guard lock(mutex_);
+  recovered_.assign(moments.begin(), moments.end());
+}
 
 void Shipper::note(const Applied& moment) {
   const std::lock_guard lock(mutex_);
+  for (; !recovered_.empty(); recovered_.pop_front()) {
+    const Applied& earlier = recovered_.front();
+    if (!share_history(earlier, moment)) continue;
+    // The member is still replaying its WAL, and the current time says nothing about these entries.
+    if (earlier.index > moment.index) return;
+    noted_index_ = earlier.index;
+    moments_.push_back(earlier);
+  }
   if (moment.index <= noted_index_) return;
   noted_index_ = moment.index;
-  if (moments_.size() == kMaxMoments) {
+  if (moments_.size() >= kMaxMoments) {
     for (std::size_t i = 1; i < kMaxMoments / 2; ++i) moments_[i] = moments_[2 * i];
     moments_.resize(kMaxMoments / 2);
   }
@@ -25,6 +43,11 @@ std::vector<Applied> Shipper::waiting() const {
   return moments_;
 }
 
+bool Shipper::is_recovering() const {
+  const std::lock_guard lock(mutex_);
+  return !recovered_.empty();
+}
+
 void Shipper::drop_uploaded_moments() {
   const bool has_base_snapshot = ports_.maintenance.has_base_snapshot();
   const std::lock_guard lock(mutex_);
@@ -32,7 +55,7 @@ void Shipper::drop_uploaded_moments() {
   const auto rest = std::ranges::upper_bound(moments_, tail_->after(), {}, &Applied::index);
   if (rest != moments_.begin()) {
     newest_sent_ = rest[-1];
-    if (!stats_.waiting_since) stats_.waiting_since = moments_.front().wall_milliseconds;
+    if (!stats_.waiting_since) stats_.waiting_since = moments_.front().recorded_at;
     moments_.erase(moments_.begin(), rest);
   }
   if (has_base_snapshot) {
@@ -61,7 +84,8 @@ base::Result<> Shipper::list_folder() {
   for (std::optional<Timeline> ended;;) {
     const Timeline timeline = ports_.timeline(ended);
     const Folder folder{ports_.writer, ports_.store, timeline};
-    ETCDPP_ASSIGN(const Coverage coverage, folder.coverage());
+    ETCDPP_ASSIGN(const Listing listing, folder.listing());
+    const Coverage& coverage = listing.all;
     ETCDPP_ASSIGN(const bool is_ours, continues(coverage));
     if (!is_ours) {
       logger.warn("the archive has writes that this cluster does not have; they are kept, and a new timeline starts",
@@ -71,13 +95,23 @@ base::Result<> Shipper::list_folder() {
     }
     if (std::exchange(timeline_, timeline) != timeline)
       logger.info("archiving the WAL", {{"directory", folder.address()}, {"life", id_of(timeline)}});
-    const auto resumption = coverage.resumption(ports_.writer.member_id);
-    // If someone emptied the folder while this member ran, go on after the last entry that was sent.
-    resume_after(resumption ? *resumption : std::max(ports_.beginning(), sent_index_.load()));
+    resume_after(resume_index(listing));
     if (const auto& chunk = coverage.newest_chunk(); chunk && chunk->end.index == tail_->after())
       last_request_ = chunk->request;
     return {};
   }
+}
+
+std::uint64_t Shipper::resume_index(const Listing& listing) const {
+  const Writer& writer = ports_.writer;
+  // Continuing the chunks with this member's key saves a base snapshot, if the WAL still reaches back to them.
+  if (const auto own = listing.coverage_for(writer.key()).resumption(writer.member_id)) {
+    const auto segments = wal::segments_in(writer.env, writer.log_directory);
+    if (segments && segments->front().index <= *own + 1) return *own;
+  }
+  if (const auto any = listing.all.resumption(writer.member_id)) return *any;
+  // If someone emptied the folder while this member ran, continue after the last uploaded entry.
+  return std::max(ports_.beginning(), sent_index_.load());
 }
 
 base::Result<bool> Shipper::continues(const Coverage& coverage) const {
@@ -130,9 +164,14 @@ base::Result<> Shipper::send(std::span<const Applied> moments) {
 }
 
 Shipper::Stats Shipper::stats() const {
+  const auto unrestorable_since = ports_.maintenance.stats().unrestorable_since;
   const std::lock_guard lock(mutex_);
   Stats now = stats_;
-  if (!now.waiting_since && !moments_.empty()) now.waiting_since = moments_.front().wall_milliseconds;
+  if (!now.waiting_since && !moments_.empty()) now.waiting_since = moments_.front().recorded_at;
+  if (unrestorable_since) {
+    now.newest.reset();
+    now.waiting_since = std::min(*unrestorable_since, now.waiting_since.value_or(*unrestorable_since));
+  }
   return now;
 }
 

@@ -5,6 +5,7 @@
 #include <map>
 
 #include <etcdpp/archive/reader.h>
+#include <etcdpp/archive/time_journal.h>
 #include <etcdpp/base/random.h>
 #include <etcdpp/wal/wal.h>
 #include <support/fault_env.h>
@@ -53,6 +54,7 @@ struct Archiving {
         .beginning = [] { return 0; },
         .chunk_bytes = 500,
     });
+    shipper->recover(TimeJournal(writer).load());
     shipper->note(applied);
   }
 
@@ -71,7 +73,7 @@ struct Archiving {
   void apply(std::uint64_t index) {
     for (std::uint64_t next = applied.index + 1; next <= index; ++next) committed[next] = written[next];
     clock.advance(std::chrono::seconds(1));
-    applied = {{clock.wall_milliseconds(), index, 1}, terms[index]};
+    applied = {{clock.wall_milliseconds(), index, 1}, terms[index], clock.now()};
     shipper->note(applied);
   }
 
@@ -191,7 +193,7 @@ TEST_CASE("shipper: the log waits for an archive that is away, up to a limit") {
   CHECK_FALSE(member.shipper->stats().waiting_since);
 
   member.write(30);
-  const std::int64_t since = member.applied.wall_milliseconds;
+  const base::Instant since = member.applied.recorded_at;
   CHECK_FALSE(member.shipper->step());
   CHECK(member.shipper->segments_to_keep(1) == wal::segments_in(member.disk, "/wal")->size());
   member.write(200);
@@ -205,7 +207,56 @@ TEST_CASE("shipper: the log waits for an archive that is away, up to a limit") {
   CHECK(member.shipper->unarchived_segments() == 0);
   CHECK(member.shipper->stats().gaps == 1);
   CHECK(member.maintenance->step().error().context == "a database");
-  CHECK_MESSAGE(member.shipper->stats().waiting_since == since, "the chunks after the gap are of no use yet");
+  CHECK_MESSAGE((member.shipper->stats().waiting_since == since), "the chunks after the gap are of no use yet");
+}
+
+TEST_CASE("shipper: times survive a restart, unless the WAL was replaced") {
+  Archiving member;
+  TimeJournal journal(member.writer);
+  const auto times = [&member] {
+    const std::vector<Applied> waiting = member.shipper->waiting();
+    return std::vector<wal::Moment>(waiting.begin(), waiting.end());
+  };
+  for (int round = 0; round < 9; ++round) {
+    member.write(2);
+    if (round == 4) REQUIRE(member.shipper->step());
+    REQUIRE(journal.save(member.shipper->waiting()));
+  }
+  const std::vector<wal::Moment> before = times();
+  REQUIRE(before.size() == 4);
+  member.applied.index -= 3;
+  member.restart();
+  CHECK(member.shipper->is_recovering());
+  member.apply(member.last);
+  CHECK((times() == before));
+
+  REQUIRE(member.disk.open("/ARCHIVE-TIMES", base::OpenMode::kReadWrite).value()->write_at(81, "x"));
+  CHECK(journal.load().size() == 2);
+  member.begin_log();
+  CHECK(journal.load().empty());
+}
+
+TEST_CASE("maintenance: an idle member notices a deleted chunk, and a new key") {
+  Archiving member;
+  member.write(3);
+  REQUIRE((member.shipper->step() && member.maintenance->step() && member.shipper->step()));
+  REQUIRE(member.shipper->stats().newest.has_value());
+  SUBCASE("deleted") {
+    REQUIRE(member.store->remove(path_of(member.timeline, member.reader().timelines().at(0).items.at(0))));
+    member.clock.advance(std::chrono::minutes(5));
+  }
+  SUBCASE("new key") {
+    member.writer.recipients.push_back({base::Bytes(32, 'k')});
+    member.restart();
+    REQUIRE(member.shipper->step());
+  }
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    const auto stepped = member.maintenance->step();
+    REQUIRE_FALSE(stepped.has_value());
+    CHECK(stepped.error().context == "a database");
+  }
+  CHECK_FALSE(member.shipper->stats().newest.has_value());
+  CHECK(member.shipper->stats().waiting_since.has_value());
 }
 
 TEST_CASE("maintenance: small chunks are joined, and keep their moments") {

@@ -1,5 +1,8 @@
 #include <etcdpp/archive/upload.h>
 
+#include <set>
+
+#include <etcdpp/bolt/sha256.h>
 #include <etcdpp/packing/packing.h>
 
 #include "chunk.h"
@@ -11,7 +14,7 @@ namespace {
 base::Result<Item> put_item(const Folder& folder, Item item,
                             const std::function<base::Result<>(packing::Sink&)>& fill) {
   item.member_id = folder.writer.member_id;
-  item.writer = folder.writer.id;
+  item.writer = writer_id(folder.writer.key(), folder.writer.id);
   item.encrypted = !folder.writer.recipients.empty();
   ETCDPP_ASSIGN(const auto object, folder.store.put(path_of(folder.timeline, item)));
   ETCDPP_ASSIGN(const auto packed, packing::pack(folder.writer.recipients, *object));
@@ -21,21 +24,38 @@ base::Result<Item> put_item(const Folder& folder, Item item,
 
 }  // namespace
 
-base::Result<> Folder::list(const std::function<base::Result<>(const Item&)>& visit) const {
+KeyId Writer::key() const {
+  if (recipients.empty()) return kNoEncryption;
+  std::set<base::Bytes> keys;
+  for (const packing::Recipient& recipient : recipients) keys.insert(recipient.key);
+  bolt::Sha256 hash;
+  for (const base::Bytes& one : keys) hash.add(one);
+  const bolt::Sha256::Digest digest = hash.digest();
+  KeyId fingerprint = 0;
+  for (std::size_t i = 0; i < 4; ++i) fingerprint = (fingerprint << 8) | static_cast<unsigned char>(digest[i]);
+  return fingerprint;
+}
+
+base::Result<> Folder::list(const std::function<void(const Item&, const objects::Object&)>& visit) const {
   const std::string prefix = folder_of(timeline) + "/";
-  return store.list(prefix, [&](const objects::Object& object) {
-    const auto item = parse_item(std::string_view(object.name).substr(prefix.size()));
-    return item ? visit(*item) : base::Result<>();
+  return store.list(prefix, [&](const objects::Object& object) -> base::Result<> {
+    if (const auto item = parse_item(std::string_view(object.name).substr(prefix.size()))) visit(*item, object);
+    return {};
   });
 }
 
-base::Result<Coverage> Folder::coverage() const {
-  Coverage all(timeline);
-  ETCDPP_TRY(list([&all](const Item& item) -> base::Result<> {
-    all.add(item);
-    return {};
+base::Result<Listing> Folder::listing() const {
+  // The modification times in a directory usually come from this member's own clock, so they prove nothing.
+  const bool has_own_clock = objects::is_in_bucket(address());
+  Listing found(timeline);
+  ETCDPP_TRY(list([&](const Item& item, const objects::Object& object) {
+    if (object.size != 0) found.add(item, has_own_clock ? object.modified_milliseconds : std::nullopt);
   }));
-  return all;
+  if (!found.all.is_ordered())
+    return base::Error(std::make_error_code(std::errc::state_not_recoverable),
+                       "the summary of " + address() + " is out of order")
+        .with_next_step("Please report this bug");
+  return found;
 }
 
 base::Result<Item> Folder::put_chunk(LogTail& tail, const LogTail::Entries& entries, std::uint64_t request_before,

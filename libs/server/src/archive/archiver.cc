@@ -7,6 +7,7 @@
 #include <etcdpp/config/duration.h>
 #include <etcdpp/config/write_advice.h>
 #include <etcdpp/state/errc.h>
+#include <etcdpp/wal/layout.h>
 
 #include "local_archive.h"
 
@@ -20,6 +21,10 @@ constexpr base::Duration kArchivePollInterval = std::chrono::milliseconds(20);
 constexpr base::Duration kMaxArchiveBackoff = std::chrono::seconds(8);
 constexpr base::Duration kArchiveWarningInterval = std::chrono::minutes(1);
 constexpr base::Duration kTimeForLastWrites = std::chrono::seconds(2);
+constexpr base::Duration kMaxSilentArchiveDelay = std::chrono::seconds(3);
+constexpr base::Duration kMaxArchiveCheckInterval = std::chrono::minutes(5);
+constexpr base::Duration kMaxListingTime = std::chrono::seconds(25);
+constexpr int kUploadsPerCheck = 60;
 
 base::Duration archive_interval(const config::Config& config) {
   if (config.wal_archive_interval != base::Duration{})
@@ -68,7 +73,8 @@ Archiver::Archiver(Member& member, Timelines& timelines, base::Env& env, Target 
               .log_directory = member.config().effective_wal_dir(),
               .member_id = member.state().member_id,
               .id = base::random_seed(),
-              .recipients = target_.recipients},
+              .recipients = target_.recipients,
+              .member_directory = wal::member_directory(member.config().effective_data_dir())},
       interval_(archive_interval(member.config())),
       exports_(member.storage(), member.clock()),
       maintenance_({
@@ -80,6 +86,7 @@ Archiver::Archiver(Member& member, Timelines& timelines, base::Env& env, Target 
               },
           .pace = [this](std::size_t) { return pace(); },
           .retention = config::parse_days(member.config().wal_archive_retention).value_or(base::Duration{}),
+          .check_interval = kUploadsPerCheck * std::min(interval_, kMaxArchiveCheckInterval / kUploadsPerCheck),
       }),
       shipper_({
           .writer = writer_,
@@ -98,10 +105,13 @@ Archiver::Archiver(Member& member, Timelines& timelines, base::Env& env, Target 
               },
       }),
       store_(member.storage().views().current()->store),
-      store_began_at_(member.storage().views().applied_index()) {}
+      store_began_at_(member.storage().views().applied_index()) {
+  // --force-new-cluster may overwrite the last entries of the WAL.
+  if (!member.config().force_new_cluster) shipper_.recover(journal_.load());
+}
 
 void Archiver::start() {
-  for (const auto run : {&Archiver::run_shipper, &Archiver::run_maintenance}) {
+  for (const auto run : {&Archiver::run_shipper, &Archiver::run_maintenance, &Archiver::run_journal}) {
     if (const auto started = threads_.start([this, run] { (this->*run)(); }); !started)
       writer_.logger.error(
           "archiving does not work, because a thread could not be started; check the thread and memory limits of this "
@@ -117,7 +127,10 @@ void Archiver::stop() {
   }
   *target_.deadline = writer_.clock.now() + kTimeForLastWrites;
   changed_.notify_all();
+  tick_.notify_all();
   threads_.join();
+  if (const auto now = applied_now()) shipper_.note(*now);
+  static_cast<void>(save_times());
 }
 
 bool Archiver::sleep(base::Duration time) {
@@ -161,6 +174,51 @@ void Archiver::run_maintenance() {
     return maintenance_.has_base_snapshot() ? kArchiveIdleInterval : kArchiveIdleInterval / 10;
   };
   if (repeat(step)) static_cast<void>(step());
+  maintenance_.save();
+}
+
+bool Archiver::wait_for_tick() {
+  std::unique_lock lock(mutex_);
+  tick_.wait(lock, [this]() ETCDPP_WITH_LOCK(mutex_) { return ticked_ || stopping_; });
+  ticked_ = false;
+  return !stopping_;
+}
+
+base::Result<> Archiver::save_times() {
+  // The revisions that a diverged member has recorded must not reach the archive after its repair.
+  if (member_.state().diverged) return journal_.save({});
+  if (shipper_.is_recovering()) return {};
+  return journal_.save(shipper_.waiting());
+}
+
+void Archiver::run_journal() {
+  bool was_saved = true;
+  base::Instant next_warning{};
+  while (wait_for_tick()) {
+    const auto saved = save_times();
+    if (!saved && was_saved)
+      writer_.logger.warn(
+          "the times of unarchived writes could not be saved, so a restart would lose them; check the disk of the data "
+          "directory",
+          {{"error", saved.error().message()}});
+    was_saved = saved.has_value();
+
+    const MemberState& state = member_.state();
+    if (!state.published || state.diverged || state.refilling) continue;
+    if (delay() < kMaxSilentArchiveDelay || writer_.clock.now() < next_warning) continue;
+    next_warning = writer_.clock.now() + kArchiveWarningInterval;
+    writer_.logger.warn(
+        "the archive is behind; if no error is logged, the store is slow or does not respond. Check the store and the "
+        "connection to it",
+        {{"archive", member_.config().wal_archive},
+         {"needs-base-snapshot", maintenance_.stats().unrestorable_since.has_value()}});
+  }
+}
+
+base::Duration Archiver::delay() const {
+  const base::Instant now = writer_.clock.now();
+  return std::max(now - shipper_.stats().waiting_since.value_or(now) - interval_,
+                  now - maintenance_.stats().checking_since.value_or(now) - kMaxListingTime);
 }
 
 base::Result<base::Duration> Archiver::ship() {
@@ -168,7 +226,7 @@ base::Result<base::Duration> Archiver::ship() {
   // Only a member that has reached its cluster can learn its timeline.
   if (state.diverged || state.refilling || !(state.published || timelines_.known()) || !applied_now())
     return kArchiveIdleInterval / 10;
-  note_moment();
+  record_moment();
   ETCDPP_ASSIGN(const bool sent, shipper_.step());
   if (waiting_segments_ != 0) unarchived_segments();
   return sent ? interval_ : std::min(interval_, kArchiveIdleInterval);
@@ -178,10 +236,18 @@ std::optional<archive::Applied> Archiver::applied_now() const {
   const std::uint64_t term = member_.state().applied_term;
   const mvcc::ViewRef view = member_.storage().views().current();
   if (term == 0 || term != member_.state().applied_term) return std::nullopt;
-  return archive::Applied{{writer_.clock.wall_milliseconds(), view->applied_index, view->revision}, term};
+  return archive::Applied{
+      {writer_.clock.wall_milliseconds(), view->applied_index, view->revision}, term, writer_.clock.now()};
 }
 
 void Archiver::note_moment() {
+  record_moment();
+  const std::lock_guard lock(mutex_);
+  ticked_ = true;
+  tick_.notify_one();
+}
+
+void Archiver::record_moment() {
   if (const mvcc::ViewRef view = member_.storage().views().current(); store_.exchange(view->store) != view->store) {
     store_began_at_ = view->applied_index;
     exports_.begin_early();
@@ -213,13 +279,16 @@ base::Result<> Archiver::pace() {
 void Archiver::collect(Families& families) const {
   const archive::Shipper::Stats stats = shipper_.stats();
   const wal::Moment newest = stats.newest.value_or(wal::Moment{});
-  const std::int64_t now = writer_.clock.wall_milliseconds();
-  const auto seconds = [](std::int64_t milliseconds) { return static_cast<double>(milliseconds) / 1000; };
+  const archive::Maintenance::Stats maintenance = maintenance_.stats();
+  const base::Instant now = writer_.clock.now();
+  const auto seconds_since = [now](std::optional<base::Instant> since) {
+    return std::chrono::duration<double>(now - since.value_or(now)).count();
+  };
   families.gauge("etcdpp_archive_lag_seconds",
                  "Age of the oldest write that cannot be restored from --wal-archive yet.",
-                 seconds(now - std::min(now, stats.waiting_since.value_or(now))));
+                 seconds_since(stats.waiting_since));
   families.gauge("etcdpp_archive_newest_write_timestamp_seconds", "Time of the newest archived write, or 0.",
-                 seconds(newest.wall_milliseconds));
+                 static_cast<double>(newest.wall_milliseconds) / 1000);
   families.gauge("etcdpp_archive_index", "The newest entry that can be restored from --wal-archive, or 0.",
                  static_cast<double>(newest.index));
   families.gauge("etcdpp_archive_interval_seconds", "The effective value of --wal-archive-interval.",
@@ -232,6 +301,18 @@ void Archiver::collect(Families& families) const {
                    static_cast<double>(stats.gaps));
   families.gauge("etcdpp_archive_waiting_segments", "Complete segments that are not archived yet.",
                  static_cast<double>(waiting_segments_));
+  families.counter("etcdpp_archive_checks_total", "Listings that checked whether --wal-archive can be restored.",
+                   static_cast<double>(maintenance.checks));
+  families.gauge("etcdpp_archive_check_pending_seconds",
+                 "For how long the member has been trying to list --wal-archive, or 0.",
+                 seconds_since(maintenance.checking_since));
+  families.gauge("etcdpp_archive_unrestorable",
+                 "1 if the newest archived writes cannot be restored until a base snapshot is uploaded.",
+                 maintenance.unrestorable_since ? 1 : 0);
+  families.counter("etcdpp_archive_cleanup_failures_total", "Failed attempts to delete old objects from --wal-archive.",
+                   static_cast<double>(maintenance.cleanup_failures));
+  families.gauge("etcdpp_archive_encryption_info", "The label is a fingerprint of the archive's recipients, or none.",
+                 1, {{"recipients", archive::key_text(writer_.key())}});
 }
 
 }  // namespace etcdpp::server

@@ -12,6 +12,7 @@
 
 #include <etcdpp/archive/maintenance.h>
 #include <etcdpp/archive/shipper.h>
+#include <etcdpp/archive/time_journal.h>
 #include <etcdpp/base/guarded.h>
 #include <etcdpp/member/loops/log_pace.h>
 #include <etcdpp/member/member.h>
@@ -62,6 +63,14 @@ class Archiver {
   bool repeat(const std::function<base::Result<base::Duration>()>& step);
   void run_shipper();
   void run_maintenance();
+  /// The third thread never calls the store, so it can save times and log a warning while the other two hang.
+  void run_journal();
+  /// Waits for the next note_moment(). Returns false after stop().
+  bool wait_for_tick();
+  void record_moment();
+  base::Result<> save_times();
+  /// For how long an upload or a listing has been overdue.
+  base::Duration delay() const;
   base::Result<base::Duration> ship();
   /// Returns false after stop().
   bool sleep(base::Duration time);
@@ -79,6 +88,7 @@ class Archiver {
   ArchiveExports exports_;
   archive::Maintenance maintenance_;
   archive::Shipper shipper_;
+  archive::TimeJournal journal_{writer_};
   LogPace log_;
   std::atomic<std::uint64_t> failures_{0};
   std::atomic<std::size_t> waiting_segments_{0};
@@ -89,6 +99,8 @@ class Archiver {
 
   std::mutex mutex_;
   std::condition_variable changed_;
+  std::condition_variable tick_;
+  bool ticked_ ETCDPP_GUARDED_BY(mutex_) = false;
   bool stopping_ ETCDPP_GUARDED_BY(mutex_) = false;
   LowPriorityThreads threads_{"archive"};
 };

@@ -11,7 +11,7 @@ void remove_unfinished_objects(const archive::Writer& writer, const std::string&
   const std::string folder = place + "/" + archive::folder_of(timeline) + "/";
   for (const std::string& name : writer.env.list(folder).value_or(std::vector<std::string>())) {
     const auto item = name.ends_with(".part") ? archive::parse_item(name.substr(0, name.rfind('.'))) : std::nullopt;
-    if (item && item->member_id == writer.member_id && item->writer != writer.id)
+    if (item && item->member_id == writer.member_id && item->writer != archive::writer_id(writer.key(), writer.id))
       static_cast<void>(writer.env.remove(folder + name));
   }
 }

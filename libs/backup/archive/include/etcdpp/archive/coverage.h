@@ -30,8 +30,10 @@ struct Gap {
 class Coverage {
  public:
   explicit Coverage(const Timeline& timeline) : timeline_(timeline) {}
-  /// Items must come in the order of their names.
+  /// Accepts items in any order, because not every store sorts its listings. Only bytes_since_snapshot() depends on it.
   void add(const Item& item);
+  /// Checks the invariant that all queries rely on: snapshots and ranges are sorted, and no two ranges touch.
+  bool is_ordered() const;
 
   /// The states from which a restore can start, in order: the base snapshots, and the empty database (index 0) if the
   /// chunks begin with the cluster's first entry.
@@ -51,8 +53,10 @@ class Coverage {
   /// chunk. It then skips what other members have uploaded, but fills a gap that they have left.
   std::optional<std::uint64_t> resumption(std::uint64_t member_id) const;
 
-  /// The index of the newest database that is not later than `time`, or 0. No later moment needs what is before it.
-  std::uint64_t needed_from(std::int64_t time) const;
+  /// Whether the state at `index`, or a later one, can be restored.
+  bool reaches(std::uint64_t index) const;
+  /// The index of the starting point that a restore of `index` uses, or nothing if that state cannot be restored.
+  std::optional<std::uint64_t> start_for(std::uint64_t index) const;
 
  private:
   /// A range of entries that chunks cover without a gap.

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include <etcdpp/base/clock.h>
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/result.h>
 #include <etcdpp/wal/archive.h>
@@ -18,6 +19,8 @@ namespace etcdpp::archive {
 /// A moment (the index and revision that a member had applied at some time) with its raft term, or 0 if unknown.
 struct Applied : wal::Moment {
   std::uint64_t term = 0;
+  /// The same time on the monotonic clock, so that setting the system clock cannot hide a backlog.
+  base::Instant recorded_at{};
 };
 
 /// Reads the committed entries from the WAL of a running member.

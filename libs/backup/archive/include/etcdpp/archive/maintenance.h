@@ -1,30 +1,33 @@
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <span>
-#include <utility>
+#include <string>
 #include <vector>
 
+#include <etcdpp/archive/cleanup.h>
+#include <etcdpp/archive/retention.h>
 #include <etcdpp/archive/upload.h>
 #include <etcdpp/base/guarded.h>
 
 namespace etcdpp::archive {
 
-/// Does the long work on an archive, so that the newest writes (Shipper) never wait for it.
+/// Does the slow work on an archive, so that the upload of new writes (Shipper) never waits for it.
 ///
-/// - It adds a database if none leads to the newest chunk, if a restore would apply too much log, or if the retention
-///   needs one.
-/// - It joins the small chunks of this process, so that their number stays low.
-/// - It deletes what the retention no longer needs, whichever member has written it.
+/// - It lists the archive periodically, even if the cluster is idle, and checks that the member's newest upload can be
+///   restored from objects with the member's own encryption key.
+/// - It uploads a base snapshot if that check fails, if a restore would replay too much WAL, or for the retention.
+/// - It merges the small WAL chunks of this process into larger ones.
+/// - It deletes merged chunks, and the expired objects of all members.
 ///
-/// Threads: step() in one; the rest in any.
+/// Threads: one thread calls step() and save(). Any thread may call the other functions.
 class Maintenance {
  public:
   struct Exported {
@@ -34,50 +37,75 @@ class Maintenance {
   struct Ports {
     const Writer& writer;
     objects::Store& store;
-    /// Gives an export that has applied at least this entry. It may wait.
-    std::function<base::Result<Exported>(std::uint64_t least)> export_database;
+    /// Returns a view of the database that includes the entry `min_index`. It may block.
+    std::function<base::Result<Exported>(std::uint64_t min_index)> export_database;
     exchange::Export::Pace pace;
     /// Zero keeps everything.
     base::Duration retention{};
-    /// The log after a database may grow to this size, or to that of the database.
+    /// The time between listings. A short retention shortens it, and a very large archive lengthens it.
+    base::Duration check_interval = std::chrono::minutes(5);
+    /// A base snapshot is due when the WAL since the last one exceeds both this size and the size of that snapshot.
     std::uint64_t wal_per_snapshot = 512U << 20;
     std::size_t chunks_to_join = 256;
   };
-  explicit Maintenance(Ports ports) : ports_(std::move(ports)) {}
+  explicit Maintenance(Ports ports);
 
-  /// Sending starts after this log index. The archive may have a gap before it.
+  /// The Shipper calls this whenever it starts or resumes uploading after the index `after`. There may be a gap before.
   void begin(const Timeline& timeline, std::uint64_t after);
-  /// This chunk was sent.
+  /// The Shipper calls this for each chunk that it has uploaded.
   void note(const Item& chunk, std::span<const Applied> moments);
-  /// Whether a database leads to the chunks since begin().
+  /// Whether the latest listing has confirmed that the chunks since the last begin() can be restored.
   bool has_base_snapshot() const;
 
-  /// Does what is due. It sends no request while the cluster is idle, except to delete what has expired.
+  struct Stats {
+    /// The number of completed checks.
+    std::uint64_t checks = 0;
+    /// Set from the first attempt at a listing until one succeeds.
+    std::optional<base::Instant> checking_since{};
+    /// Set while the listings show that the member's newest upload cannot be restored.
+    std::optional<base::Instant> unrestorable_since{};
+    std::uint64_t cleanup_failures = 0;
+  };
+  Stats stats() const;
+
+  /// Does the work that is due. It fails if a listing or an upload fails, but not if a deletion does.
   base::Result<> step();
+  /// Saves the ages of the base snapshots for the next process. step() also does this with each listing.
+  void save() const;
 
  private:
   struct Sent {
     Item chunk;
     std::vector<Applied> moments;
   };
-  /// What the Shipper has told.
+  /// What the Shipper has reported.
   struct Progress {
     Timeline timeline{};
-    /// The number of calls of begin(), and the entry of the last one.
-    std::uint64_t begun = 0;
+    /// Counts the calls of begin(). Within one generation, the uploaded chunks have no gaps.
+    std::uint64_t generation = 0;
+    /// This generation has uploaded the entries in (`after`, `newest`].
     std::uint64_t after = 0;
     std::uint64_t newest = 0;
+    /// The total size of all chunks that this process has uploaded.
     std::uint64_t bytes = 0;
   };
 
-  bool listing_is_due(const Progress& progress) const;
-  base::Result<> list_folder(const Folder& folder, const Progress& progress);
-  /// The entry that the next database must have, if one is due.
+  Progress current_progress() const;
+  bool check_is_due(const Progress& progress) const;
+  /// Checks the archive, uploads a base snapshot if one is due, and schedules the next check.
+  base::Result<> maintain(const Folder& folder, const Progress& progress);
+  /// Lists the folder, updates the statistics, and queues expired objects. Returns what this member's key can restore.
+  base::Result<Coverage> check(const Folder& folder, const Progress& progress);
+  void warn_of_other_keys(const Listing& listing);
+  /// If a base snapshot is due, returns the index that it must include.
   std::optional<std::uint64_t> due_snapshot(const Coverage& coverage, const Progress& progress) const;
-  std::uint64_t room_for_log(const Coverage& coverage) const;
-  base::Result<> expire(const Folder& folder, const Coverage& coverage);
-  /// The time after which the retention needs another database.
+  /// Returns the index of the snapshot.
+  base::Result<std::uint64_t> upload_snapshot(const Folder& folder, std::uint64_t min_index);
+  /// How many more bytes of WAL may be archived before a base snapshot is due.
+  std::uint64_t wal_budget(const Coverage& coverage) const;
+  /// The time after which the retention needs another base snapshot.
   base::Duration snapshot_interval() const;
+  base::Duration check_interval(std::uint64_t object_count) const;
   std::vector<Sent> take_chunks_to_join(const Timeline& timeline);
   base::Result<> join(const Folder& folder);
 
@@ -86,18 +114,25 @@ class Maintenance {
   mutable std::mutex mutex_;
   Progress progress_ ETCDPP_GUARDED_BY(mutex_);
   std::deque<Sent> sent_ ETCDPP_GUARDED_BY(mutex_);
-  /// The value of Progress::begun for which there is a beginning, or 0.
-  std::atomic<std::uint64_t> confirmed_{0};
+  /// The generation whose chunks the latest listing showed to be restorable, or 0.
+  std::uint64_t restorable_generation_ ETCDPP_GUARDED_BY(mutex_) = 0;
+  Stats stats_ ETCDPP_GUARDED_BY(mutex_);
 
-  // Only step() uses these.
-  Progress listed_;
-  base::Instant next_listing_{};
-  std::uint64_t room_ = 0;
-  /// When the next database leaves the time of the retention.
-  std::optional<std::int64_t> next_expiry_;
-  /// The paths of the chunks that the last joined one replaces.
+  // Only the thread of step() uses these.
+  Retention retention_;
+  Cleanup cleanup_;
+  /// The progress, time and wal_budget() at the last successful maintain().
+  Progress checked_;
+  base::Instant checked_at_{};
+  std::uint64_t wal_budget_ = 0;
+  base::Instant next_check_{};
+  /// No base snapshot is uploaded before this time, because the store did not list the previous one.
+  base::Instant next_upload_{};
+  /// The newest index of each encryption key in the previous listing.
+  std::map<KeyId, std::uint64_t> newest_by_key_;
+  base::Instant next_key_warning_{};
+  /// The paths of the chunks that the latest merged chunk replaces.
   std::vector<std::string> replaced_;
-  bool may_delete_ = true;
 };
 
 }  // namespace etcdpp::archive

@@ -20,7 +20,7 @@ struct Item {
   /// The index and revision after the object's last entry, and the time at which the member had reached them.
   wal::Moment end{};
   std::uint64_t member_id = 0;
-  /// A random number of the process that has written it.
+  /// Identifies the process that wrote the object, and the encryption key. See key_of().
   std::uint64_t writer = 0;
   /// The uncompressed size. It is approximate for a chunk.
   std::uint64_t bytes = 0;
@@ -42,6 +42,18 @@ struct Item {
   bool continues(std::uint64_t index) const { return is_chunk() && after <= index && index < end.index; }
   friend bool operator==(const Item&, const Item&) = default;
 };
+
+/// Identifies the set of recipients for which an object is encrypted: a 32-bit fingerprint, or one of these constants.
+using KeyId = std::uint64_t;
+inline constexpr KeyId kNoEncryption = 1ULL << 32;
+/// The object is encrypted, but was written by a release that recorded no fingerprint.
+inline constexpr KeyId kUnknownKey = 2ULL << 32;
+
+KeyId key_of(const Item& item);
+/// Builds Item::writer. Older releases treat that field as a random number, so they still accept the name.
+std::uint64_t writer_id(KeyId key, std::uint64_t random);
+/// "none", "unknown", or eight hexadecimal digits.
+std::string key_text(KeyId key);
 
 // The parsers accept any input, and return a value only for a name that folder_of() or name_of() can produce.
 

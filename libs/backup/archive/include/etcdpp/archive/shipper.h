@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <mutex>
 #include <optional>
@@ -39,6 +40,10 @@ class Shipper {
   };
   explicit Shipper(Ports ports) : ports_(std::move(ports)) {}
 
+  /// Takes over the moments that the previous process could not upload. Call it before the first note().
+  void recover(std::span<const Applied> moments);
+  /// Whether waiting() still lacks some of those moments, because the member is replaying its WAL.
+  bool is_recovering() const;
   /// Records a moment: the state that the member has applied, and the current time. Point-in-time recovery depends on
   /// these records. If a day's worth of them is waiting for upload, every second one is dropped.
   void note(const Applied& moment);
@@ -49,7 +54,7 @@ class Shipper {
 
   struct Stats {
     /// The time of the oldest moment that cannot be restored yet.
-    std::optional<std::int64_t> waiting_since{};
+    std::optional<base::Instant> waiting_since{};
     /// The newest moment that can be restored.
     std::optional<wal::Moment> newest{};
     std::uint64_t segments = 0;
@@ -68,6 +73,7 @@ class Shipper {
 
  private:
   base::Result<> list_folder();
+  std::uint64_t resume_index(const Listing& listing) const;
   /// Whether the newest archived state is part of this member's history.
   base::Result<bool> continues(const Coverage& coverage) const;
   base::Result<> send(std::span<const Applied> moments);
@@ -79,6 +85,8 @@ class Shipper {
 
   mutable std::mutex mutex_;
   std::vector<Applied> moments_ ETCDPP_GUARDED_BY(mutex_);
+  /// The moments from recover() whose entries the member has not applied again yet.
+  std::deque<Applied> recovered_ ETCDPP_GUARDED_BY(mutex_);
   std::uint64_t noted_index_ ETCDPP_GUARDED_BY(mutex_) = 0;
   std::optional<wal::Moment> newest_sent_ ETCDPP_GUARDED_BY(mutex_);
   /// `newest` and `waiting_since` advance only while Maintenance confirms that uploaded chunks can be restored.

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include <etcdpp/archive/coverage.h>
+#include <etcdpp/archive/listing.h>
 #include <etcdpp/archive/log_tail.h>
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/logger.h>
@@ -23,9 +23,14 @@ struct Writer {
   base::Logger& logger;
   std::string log_directory;
   std::uint64_t member_id = 0;
-  /// See Item::writer.
+  /// A random number that distinguishes this process from earlier ones.
   std::uint64_t id = 0;
   std::vector<packing::Recipient> recipients{};
+  /// The directory `member` in the data directory, for the files ARCHIVE-TIMES and ARCHIVE-AGES.
+  std::string member_directory{};
+
+  /// The fingerprint of `recipients`, regardless of their order and of repetitions.
+  KeyId key() const;
 };
 
 /// Lists and uploads the objects of one timeline. Threads: one at a time. Errors: those of the store, the WAL and the
@@ -37,8 +42,8 @@ struct Folder {
 
   std::string address() const { return store.address(folder_of(timeline)); }
   /// Visits the base snapshots and WAL chunks, and skips all other objects.
-  base::Result<> list(const std::function<base::Result<>(const Item&)>& visit) const;
-  base::Result<Coverage> coverage() const;
+  base::Result<> list(const std::function<void(const Item&, const objects::Object&)>& visit) const;
+  base::Result<Listing> listing() const;
 
   /// Uploads `entries` as a WAL chunk, together with those `moments` that fall within it.
   base::Result<Item> put_chunk(LogTail& tail, const LogTail::Entries& entries, std::uint64_t request_before,
