@@ -96,6 +96,31 @@ groups:
           summary: "The member {{ $labels.server_id }} of {{ $labels.job }} has raised the alarm {{ $labels.alarm_type }}."
           description: "The cluster refuses puts. `etcdppctl status` says what to do; for NOSPACE, that is `etcdppctl make-room`."
           runbook_url: docs/operations/troubleshooting.md#by-symptom
+      - alert: EtcdppDataFilesDeleted
+        expr: etcdpp_data_files_deleted{job=~".*etcd.*"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The data files of {{ $labels.instance }} were deleted."
+          description: "Do not restart the member. Save its data with `etcdppctl snapshot save` first."
+          runbook_url: docs/runbooks/deleted-data-directory.md
+      - alert: EtcdppDiskHangs
+        expr: >-
+          etcdpp_wal_write_pending_seconds{job=~".*etcd.*"} > 5
+          or (etcdpp_commit_overdue_seconds{job=~".*etcd.*"} > 5 unless etcdpp_disk_full{job=~".*etcd.*"} > 0)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A disk of {{ $labels.instance }} does not complete writes."
+          description: "The member cannot store writes. Check the volume and the kernel log."
+          runbook_url: docs/runbooks/slow-disks-and-tuning.md
+      - alert: EtcdppWritesStalled
+        expr: etcdpp_quorum_wait_seconds{job=~".*etcd.*"} > 5 and etcd_server_is_leader{job=~".*etcd.*"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The leader {{ $labels.instance }} cannot commit writes."
+          description: "No quorum of members stores them. `etcdppctl status` shows whose disks hang."
+          runbook_url: docs/runbooks/slow-disks-and-tuning.md
       - alert: EtcdppDiskFull
         expr: etcdpp_disk_full{job=~".*etcd.*"} > 0
         for: 1m

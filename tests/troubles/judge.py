@@ -10,7 +10,7 @@ PASSING = {
     *("no-member-answers", "endpoint-silent", "no-majority", "no-leader", "no-read", "peer-link", "members-unknown"),
     *("member-stopped", "member-unreachable", "member-hangs", "member-not-serving", "member-out-of-reach"),
     *("member-cut-off", "member-behind", "member-lists-differ", "wrong-client-url"),
-    *("no-grpc", "disk-stalls", "quota-unexplained", "keys-undecided"),
+    *("no-grpc", "disk-stalls", "writes-stalled", "quota-unexplained", "keys-undecided"),
 }
 DESTRUCTIVE = re.compile(r"\b(member (remove|replace|repair)|make-room|compaction|del|recover)\b(?!.*--(dry-run|help))")
 

@@ -20,6 +20,7 @@ from members import Members, metric
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 ASKS = "it asks the leader for a new id"
 BACK = "this member is back under a new id"
+READY = "ready to serve client requests"
 # A member that starts waits this long for what the others know about it.
 PATIENT = {"--election-timeout": "20000"}
 
@@ -58,6 +59,7 @@ def comes_back(members, name, old):
     wait_until(f"{name} is back", lambda: BACK in member.log() or member.process.poll() is not None, 120, member.log)
     if not check("it runs", member.process.poll() is None, member.log()):
         end()
+    wait_until("it is ready after its promotion", lambda: READY in member.log().rpartition(BACK)[2], detail=member.log)
     check("it has a new id", id_of(member) != old)
     check_equal(
         "there are three voters",

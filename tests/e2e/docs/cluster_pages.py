@@ -350,6 +350,16 @@ def repairing_corruption(settings):
         network.run(None, f"{at_m3} put writable again")
 
 
+def rescuing_deleted_files(settings):
+    page = sections("../runbooks/deleted-data-directory.md")
+    with Network("deleted") as network:
+        network.found("etcdppd", settings)
+        network.run(network.start_all()[2], "rm -r /var/lib/etcd/member")
+        check_equal("commands to rescue the data", network.play(page["Check"] + page["Save the data"] + page["Bring the member back"]), 4)
+        network.diagnose(None, "etcdppctl status", ["...m3 does not answer, and does not run...", "..."])
+        check_equal("commands to replace the member", network.play(sections("members.md")["Replacing a failed member"] + page["Verify"]), 6)
+
+
 def tuning(settings):
     page = sections("../runbooks/slow-disks-and-tuning.md")
     with Network("tuning") as network:
@@ -417,7 +427,7 @@ def turning_tls_on(settings):
 
 def main():
     settings = re.search(r"^```sh\n# /etc/default/etcdppd on m1\n(.*?)^```", read(os.path.join(PAGES, "cluster.md")), re.M | re.S)[1]
-    tests = [running_and_replacing, losing_the_majority, repairing_corruption, tuning, turning_tls_on]
+    tests = [running_and_replacing, losing_the_majority, repairing_corruption, rescuing_deleted_files, tuning, turning_tls_on]
     if etcd_tools():
         tests.append(migrating)
     else:

@@ -17,6 +17,7 @@ RUNBOOKS = {
     "Disaster recovery": ["No member answers"],
     "Point-in-time recovery": ["etcdserver: mvcc: required revision has been compacted"],
     "Data corruption": ["database is damaged", "walpb: crc mismatch", "etcdserver: corrupt cluster"],
+    "Deleted data directory": ["etcdpp: the data files of this member were deleted"],
     "Database space exceeded": ["etcdserver: mvcc: database space exceeded", "the disk of this member is full"],
     "Slow disks and tuning": ["apply request took too long", "slow fdatasync", "context deadline exceeded"],
     "Certificate rotation": ["x509: certificate has expired", "x509: certificate signed by unknown authority"],
@@ -57,6 +58,7 @@ PUBLISHED_LINKS = {
     "docs/runbooks/certificate-rotation.md",
     "docs/runbooks/data-corruption.md",
     "docs/runbooks/database-space-exceeded.md",
+    "docs/runbooks/deleted-data-directory.md",
     "docs/runbooks/quorum-loss.md",
     "docs/runbooks/slow-disks-and-tuning.md",
 }

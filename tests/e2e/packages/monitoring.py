@@ -72,6 +72,9 @@ CASES = {
     "RepairStalls": (10, {"etcdpp_repair_refilling": turns(0, 1), "etcdpp_repair_waiting": "0x240"}),
     "DataDiffer": (0, {"etcdpp_state_mismatches_total": turns(0, 1)}),
     "Alarm": (0, {'etcd_debugging_server_alarms{alarm_type="NOSPACE",server_id="1"}': "_x120 1x120"}),
+    "DataFilesDeleted": (0, {"etcdpp_data_files_deleted": turns(0, 1)}),
+    "DiskHangs": (1, {"etcdpp_wal_write_pending_seconds": turns(1, 30)}),
+    "WritesStalled": (1, {"etcdpp_quorum_wait_seconds": turns(1, 30), "etcd_server_is_leader": "1x240"}),
     "DiskFull": (1, {"etcdpp_disk_full": turns(0, 2)}),
     "DisksRefusePuts": (0, {"etcdpp_disk_full_refuses_puts": turns(0, 1)}),
     "DatabaseNearQuota": (
