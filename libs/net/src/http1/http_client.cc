@@ -46,7 +46,7 @@ class HttpClient::Call final : public HttpClientCall, private HttpClientHandler,
       state_.io.arm(*this, state_.io.now());
       return;
     }
-    if (server_.secure && server_.socket_path.empty()) proxy_ = https_proxy_of(state_.io);
+    if (server_.secure && server_.socket_path.empty()) proxy_ = request.proxy;
     write_head(request);
     if (!request.body.empty()) body_.emplace_back(base::SharedBytes(request.body));
     std::ranges::move(request.shared, std::back_inserter(body_));

@@ -12,20 +12,7 @@ namespace {
 
 constexpr base::Duration kTunnelTimeout = std::chrono::seconds(10);
 
-struct ChosenProxy {
-  explicit ChosenProxy(IoThread&) {}
-  std::optional<HttpsProxy> proxy;
-};
-
 }  // namespace
-
-void set_https_proxy(IoThread& thread, std::optional<HttpsProxy> proxy) {
-  thread.local<ChosenProxy>().proxy = std::move(proxy);
-}
-
-const std::optional<HttpsProxy>& https_proxy_of(IoThread& thread) {
-  return thread.local<ChosenProxy>().proxy;
-}
 
 ProxyTunnel& ProxyTunnel::start(IoThread& io, std::unique_ptr<ByteStream> socket, const HttpsProxy& proxy,
                                 const std::string& address, Dial::Done done) {

@@ -1,18 +1,14 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <string>
 
-#include <etcdpp/net/https_proxy.h>
+#include <etcdpp/net/http_client.h>
 
 #include "dial/dial.h"
 #include "http1_response_parser.h"
 
 namespace etcdpp::net {
-
-/// What set_https_proxy() has chosen.
-const std::optional<HttpsProxy>& https_proxy_of(IoThread& thread);
 
 /// Asks a connected proxy for a tunnel to a server.
 ///

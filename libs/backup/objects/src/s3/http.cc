@@ -5,7 +5,6 @@
 
 #include <etcdpp/base/logger.h>
 #include <etcdpp/net/http_client.h>
-#include <etcdpp/net/https_proxy.h>
 #include <etcdpp/net/tls.h>
 #include <etcdpp/objects/errc.h>
 
@@ -17,6 +16,13 @@ namespace {
 constexpr std::size_t kLargestAnswer = 8u << 20;
 constexpr net::ClientTimeouts kBucketTimeouts{
     .connect = std::chrono::seconds(10), .read = std::chrono::seconds(30), .write = std::chrono::seconds(30)};
+
+/// A retry cannot fix these.
+bool is_certificate_fault(net::ConnectFault fault) {
+  using enum net::ConnectFault;
+  return fault == kCertificateExpired || fault == kCertificateUnknownAuthority || fault == kCertificateWrongName ||
+         fault == kCertificateWrongUsage || fault == kCertificateNotAllowed || fault == kOwnCertificateRefused;
+}
 
 class Reception final : public net::HttpClientHandler {
  public:
@@ -40,8 +46,7 @@ class Reception final : public net::HttpClientHandler {
     if (!result) result.emplace(std::move(response_));
   }
   void on_failed(const std::string& why) override {
-    const bool distrust = why.starts_with(net::HttpClient::kTlsFailed) && why.contains("certificate");
-    if (!result) result.emplace(base::Error(distrust ? Errc::kBadSettings : Errc::kUnavailable, why));
+    if (!result) result.emplace(base::Error(Errc::kUnavailable, why));
   }
 
   std::optional<base::Result<Response>> result;
@@ -63,17 +68,17 @@ class SocketHttp final : public Http {
     }
     // The loop has stood still since the last request. It must learn the time, and which connections were closed.
     thread_.step({});
-    net::set_https_proxy(thread_, call.proxy.transform([](const Proxy& proxy) {
-      return net::HttpsProxy{proxy.server.host(), proxy.server.port(), proxy.login};
-    }));
     Reception reception(call.receiver);
     net::OutgoingRequest request{.method = call.method,
                                  .target = call.target,
                                  .headers = {call.headers.begin(), call.headers.end()},
                                  .timeouts = kBucketTimeouts};
+    if (call.proxy) request.proxy = net::HttpsProxy{call.proxy->server.host(), call.proxy->server.port(), call.proxy->login};
     if (call.body.size() > 0) request.shared.push_back(call.body);
     auto running = (call.server.secure ? *secure_ : plain_).send(call.server.url(), std::move(request), reception);
     while (!reception.result && !call.cancelled()) thread_.step(kCancelCheck);
+    if (reception.result && !*reception.result && is_certificate_fault(running->fault()))
+      reception.result->error().code = Errc::kBadSettings;
     running.reset();
     // This closes the socket of a request that was given up.
     thread_.step({});

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,6 +29,16 @@ struct ClientTimeouts {
   base::Duration write = std::chrono::seconds(5);
 };
 
+/// An HTTP proxy that opens tunnels with CONNECT (RFC 9110). TLS runs through the tunnel, up to the server. The proxy has
+/// ClientTimeouts::connect to accept the connection, and 10 s to open the tunnel.
+struct HttpsProxy {
+  /// A name, or an IP address without brackets.
+  std::string host;
+  std::uint16_t port = 0;
+  /// "USER:PASSWORD" for basic authentication, or empty.
+  std::string login{};
+};
+
 /// A request to another server.
 struct OutgoingRequest {
   std::string method = "GET";
@@ -40,6 +52,8 @@ struct OutgoingRequest {
   /// If set, the request is never sent twice. It may then fail because the server has just closed an idle connection.
   bool once = false;
   ClientTimeouts timeouts{};
+  /// Only a request to an https URL goes through the proxy.
+  std::optional<HttpsProxy> proxy{};
 };
 
 /// Gets the response to a request. All functions run in the thread of the client, and never during HttpClient::send().
