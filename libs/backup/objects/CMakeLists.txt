@@ -4,7 +4,7 @@ etcdpp_add_library(objects
     src/s3/addresses.cc src/s3/answers.cc src/s3/bucket_store.cc src/s3/client.cc src/s3/credentials.cc src/s3/http.cc
     src/s3/profile.cc src/s3/settings.cc src/s3/signature.cc src/s3/upload.cc src/s3/xml.cc
     src/s3/credential_json.cc src/s3/credential_plan.cc src/s3/credential_process.cc src/s3/metadata.cc src/s3/proxy.cc
-    src/s3/router.cc src/s3/sts.cc src/s3/text.cc
+    src/s3/router.cc src/s3/sts.cc src/s3/text.cc src/s3/availability.cc
   DEPS etcdpp::base etcdpp::packing
   PRIVATE_DEPS etcdpp::net OpenSSL::Crypto PkgConfig::expat nlohmann_json::nlohmann_json)
 

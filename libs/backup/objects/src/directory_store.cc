@@ -101,6 +101,12 @@ class DirectoryStore final : public Store {
     return !removed && is_absence(removed.error()) ? base::Result<>() : removed;
   }
 
+  std::unique_ptr<Store> clone(std::function<bool()> cancelled) const override {
+    StoreOptions options = options_;
+    options.cancelled = std::move(cancelled);
+    return std::make_unique<DirectoryStore>(root_, std::move(options));
+  }
+
  private:
   /// `folder` is empty or ends with "/". The kernel limits the depth, also that of links which form a circle.
   base::Result<> walk(const std::string& folder, const std::string& prefix, const Visit& visit) {

@@ -18,6 +18,7 @@ std::string message_of(Errc code) {
     case Errc::kRefused:
       return "the server has refused";
     case Errc::kUnavailable:
+    case Errc::kOutage:
       return "the server is not available";
     case Errc::kChanged:
       return "the object was replaced while it was read";

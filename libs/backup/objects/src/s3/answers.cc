@@ -22,7 +22,7 @@ constexpr std::array<std::string_view, 10> kPassingCodes{
     "InternalError", "OperationAborted",          "ServiceUnavailable", "SlowDown",       "Throttling"};
 
 Errc kind_of_refusal(unsigned status, const std::string& code) {
-  if (code == "NoSuchKey" || code == "NoSuchUpload") return Errc::kNotFound;
+  if (code == "NoSuchKey" || code == "NoSuchVersion" || code == "NoSuchUpload") return Errc::kNotFound;
   if (status == 412) return Errc::kChanged;
   if (status == 408 || status == 429 || (status >= 500 && status != 501)) return Errc::kUnavailable;
   return std::ranges::find(kPassingCodes, code) != kPassingCodes.end() ? Errc::kUnavailable : Errc::kRefused;
@@ -33,6 +33,7 @@ std::string advice_on(const std::string& code) {
   if (code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch") return "; check the key and its secret";
   if (code == "ExpiredToken") return "; renew the credentials";
   if (code == "AccessDenied") return "; check what the policy allows these credentials";
+  if (code == "InvalidObjectState") return "; restore the object from cold storage first";
   if (code == "RequestTimeTooSkewed") return "; set the clock of this machine";
   if (code == "PermanentRedirect" || code == "AuthorizationHeaderMalformed") return "; check AWS_REGION";
   return "";
@@ -65,16 +66,21 @@ std::optional<ListPage> read_list_page(const XmlElement& document) {
   ListPage page;
   // Not every server encodes the keys when it is asked to.
   const bool encoded = document["EncodingType"].text == "url";
+  const auto key_in = [encoded](const XmlElement& field) { return encoded ? uri_decoded(field.text) : std::optional(field.text); };
   for (const XmlElement& entry : document.children) {
-    if (entry.name != "Contents") continue;
-    auto key = encoded ? uri_decoded(entry["Key"].text) : std::optional(entry["Key"].text);
+    if (entry.name != "Contents" && entry.name != "Version") continue;
+    const auto key = key_in(entry["Key"]);
     const auto size = parse_size(entry["Size"].text);
     if (!key || !size) return std::nullopt;
-    page.objects.push_back({*std::move(key), *size, base::parse_rfc3339(entry["LastModified"].text)});
+    const Object object{*key, *size, base::parse_rfc3339(entry["LastModified"].text)};
+    page.objects.push_back({object, entry.name == "Version" ? entry["VersionId"].text : ""});
   }
   if (document["IsTruncated"].text != "true") return page;
-  page.next_token = document["NextContinuationToken"].text;
-  if (page.next_token.empty()) return std::nullopt;
+  page.next = {{"continuation-token", document["NextContinuationToken"].text},
+               {"key-marker", key_in(document["NextKeyMarker"]).value_or("")},
+               {"version-id-marker", document["NextVersionIdMarker"].text}};
+  std::erase_if(page.next, [](const auto& parameter) { return parameter.second.empty(); });
+  if (page.next.empty()) return std::nullopt;
   return page;
 }
 

@@ -9,6 +9,7 @@
 #include <etcdpp/base/result.h>
 #include <etcdpp/objects/store.h>
 
+#include "addresses.h"
 #include "xml.h"
 
 namespace etcdpp::objects {
@@ -19,12 +20,18 @@ namespace etcdpp::objects {
 /// has the status, the server's reason without `secrets`, and advice.
 base::Error error_of_answer(unsigned status, const XmlElement& document, const std::vector<std::string>& secrets);
 
-/// An answer to ListObjectsV2.
+/// An object with its whole key. `version` is empty unless versions were listed.
+struct ListedObject {
+  Object object;
+  std::string version{};
+};
+
+/// A response to ListObjectsV2 or ListObjectVersions.
 struct ListPage {
-  /// With their whole keys.
-  std::vector<Object> objects{};
-  /// It is empty on the last page.
-  std::string next_token{};
+  /// The versions of a key come newest first. Delete markers are left out.
+  std::vector<ListedObject> objects{};
+  /// The parameters that request the next page. There are none on the last page.
+  Query next{};
 };
 /// The result is empty if the page is malformed.
 std::optional<ListPage> read_list_page(const XmlElement& document);

@@ -13,6 +13,7 @@ namespace {
 
 constexpr base::Duration kFirstPause = std::chrono::milliseconds(100);
 constexpr base::Duration kLongestPause = std::chrono::seconds(20);
+constexpr base::Duration kOutagePause = std::chrono::seconds(2);
 
 std::string region_named_by(const Answer& answer) {
   const std::string header = answer.response.header("x-amz-bucket-region");
@@ -37,6 +38,19 @@ BucketClient::BucketClient(std::string bucket, Settings settings, std::unique_pt
       router_(settings_.s3_variant, settings_, options_, *http_),
       credentials_(settings_.rules, settings_, options_, *http_),
       basic_credentials_(Rules::kBasic, settings_, options_, *http_) {}
+
+std::unique_ptr<BucketClient> BucketClient::clone(std::function<bool()> cancelled) const {
+  StoreOptions own = options_;
+  own.cancelled = std::move(cancelled);
+  auto copy = std::make_unique<BucketClient>(bucket_, settings_, make_http(settings_.ca_bundle), std::move(own));
+  copy->router_.copy_route(router_);
+  copy->credentials_.copy_cache(credentials_);
+  copy->basic_credentials_.copy_cache(basic_credentials_);
+  copy->availability_ = availability_;
+  copy->uses_basic_ = uses_basic_;
+  copy->warned_of_basic_ = warned_of_basic_;
+  return copy;
+}
 
 base::Result<Answer> BucketClient::call(const Request& request) {
   for (unsigned failures = 1;; ++failures) {
@@ -86,6 +100,7 @@ base::Result<Answer> BucketClient::send_corrected(const Request& request, Creden
     Answer answer;
     ETCDPP_ASSIGN(answer.response, send(request, credentials));
     answer.document = parse_xml(answer.response.body).value_or(XmlElement());
+    if (answer.document.name == "Error" || answer.response.status == 503) availability_->note_server();
     if (answer.response.succeeded() && answer.document.name != "Error") {
       if (request.document.empty() || answer.document.name == request.document ||
           !answer.document[request.field].text.empty())
@@ -139,9 +154,18 @@ base::Result<> BucketClient::pause_after(const base::Error& error, unsigned fail
   if (failures >= settings_.attempts)
     return base::Error(error.code,
                        error.context + (failures > 1 ? " (" + std::to_string(failures) + " attempts)" : ""));
+  return back_off(std::min<base::Duration>(kFirstPause * (1 << std::min(failures - 1, 16u)), kLongestPause), error);
+}
+
+base::Result<> BucketClient::pause_in_outage(const base::Error& error) {
+  if (error.code != Errc::kUnavailable) return error;
+  ETCDPP_TRY(availability_->keep_waiting(error, options_, clock_.now()));
+  return back_off(kOutagePause, error);
+}
+
+base::Result<> BucketClient::back_off(base::Duration max, const base::Error& error) {
   // Half of the pause is random, so that the clients of a busy server do not all return together.
-  const base::Duration half =
-      std::min<base::Duration>(kFirstPause * (1 << std::min(failures - 1, 16u)), kLongestPause) / 2;
+  const base::Duration half = max / 2;
   const base::Instant end = clock_.now() + half + base::Duration(random_.below(half.count()));
   while (clock_.now() < end) {
     if (options_.cancelled()) return base::Error(Errc::kCancelled, error.context);

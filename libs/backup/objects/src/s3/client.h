@@ -10,6 +10,7 @@
 #include <etcdpp/base/result.h>
 #include <etcdpp/objects/store.h>
 
+#include "availability.h"
 #include "credentials.h"
 #include "http.h"
 #include "router.h"
@@ -44,7 +45,10 @@ struct Answer {
 class BucketClient {
  public:
   BucketClient(std::string bucket, Settings settings, std::unique_ptr<Http> http, StoreOptions options);
+  /// See Store::clone().
+  std::unique_ptr<BucketClient> clone(std::function<bool()> cancelled) const;
 
+  const StoreOptions& options() const { return options_; }
   std::string address(const std::string& key) const { return std::string(kBucketScheme) + bucket_ + '/' + key; }
   /// The headers for a request that creates an object.
   const Headers& encryption() const { return settings_.encryption; }
@@ -57,8 +61,14 @@ class BucketClient {
   base::Result<Answer> attempt(const Request& request);
   /// Waits before the next attempt, if there is to be one after so many failures. Otherwise it returns the error.
   base::Result<> pause_after(const base::Error& error, unsigned failures);
+  /// Call this when the retries are used up and the whole store seems unavailable. Waits before the next attempt if
+  /// StoreOptions::outage_timeout allows one, and fails otherwise.
+  base::Result<> pause_in_outage(const base::Error& error);
+  void note_progress() { availability_->note_progress(); }
 
  private:
+  /// Sleeps for at least half of `max`, unless the call is cancelled.
+  base::Result<> back_off(base::Duration max, const base::Error& error);
   /// Tries the credentials that worked last. If they are missing or refused, it tries those of the other Rules.
   base::Result<Answer> send_authorized(const Request& request);
   /// Sets `denied` to whether it has failed because of the credentials.
@@ -76,6 +86,7 @@ class BucketClient {
   Router router_;
   CredentialSource credentials_;
   CredentialSource basic_credentials_;
+  std::shared_ptr<Availability> availability_ = std::make_shared<Availability>();
   bool uses_basic_ = false;
   bool warned_of_basic_ = false;
   const base::SystemClock clock_{};

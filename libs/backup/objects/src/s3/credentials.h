@@ -26,6 +26,8 @@ class CredentialSource {
   base::Result<Credentials> get(std::int64_t wall_milliseconds);
   /// The server has refused them, so the next call fetches new ones.
   void forget() { cached_.reset(); }
+  /// Starts with the credentials that `other` has fetched.
+  void copy_cache(const CredentialSource& other) { cached_ = other.cached_; }
 
  private:
   struct Cached {

@@ -45,6 +45,12 @@ base::Result<Response> Router::send(const Locate& locate, const MakeCall& make_c
   return failures;
 }
 
+void Router::copy_route(const Router& other) {
+  working_ = other.working_;
+  keep_until_ = other.keep_until_;
+  fips_has_answered_ = other.fips_has_answered_;
+}
+
 std::vector<Router::Route> Router::routes_to(const Locate& locate) const {
   std::vector<Route> routes;
   for (const EndpointVariant variant : {variant_, EndpointVariant{.fips = variant_.fips}, EndpointVariant{}}) {

@@ -31,6 +31,8 @@ class Router {
       : variant_(variant), settings_(settings), options_(options), http_(http) {}
 
   base::Result<Response> send(const Locate& locate, const MakeCall& make_call, base::Instant now);
+  /// Starts with the route that `other` has found.
+  void copy_route(const Router& other);
 
  private:
   struct Route {

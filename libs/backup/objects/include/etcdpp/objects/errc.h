@@ -14,6 +14,7 @@ enum class Errc {
   kUnavailable,  // the server was away or has failed, in every attempt
   kChanged,      // the object was replaced while it was read
   kCancelled,    // StoreOptions::cancelled has returned true
+  kOutage,       // the whole store was unavailable for longer than StoreOptions::outage_timeout
 };
 
 std::error_code make_error_code(Errc code);

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include <etcdpp/base/clock.h>
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/result.h>
 #include <etcdpp/packing/sink.h>
@@ -52,6 +53,10 @@ class Store {
   virtual base::Result<> list(const std::string& prefix, const Visit& visit) = 0;
   /// It succeeds if there is no such object.
   virtual base::Result<> remove(const std::string& name) = 0;
+
+  /// Returns a handle to the same store for another thread, with its own connection and StoreOptions::cancelled. It
+  /// starts with the credentials, region and route that this handle has found.
+  virtual std::unique_ptr<Store> clone(std::function<bool()> cancelled) const = 0;
 };
 
 /// The value of a variable of the environment, or "".
@@ -68,6 +73,17 @@ struct StoreOptions {
   std::function<bool()> cancelled = [] { return false; };
   /// Is told when the store works, but not as a setting asks. The text has no secret.
   std::function<void(const std::string& text)> warn = print_warning;
+
+  // The remaining options are for restores, and matter only to get() and list() of a bucket.
+
+  /// How long to wait, after the usual retries, while the whole store is unavailable. The wait is reported through
+  /// `warn`. If other objects can be read, get() fails without this wait, so that the caller can try another copy.
+  base::Duration outage_timeout{};
+  /// Also waits for a server that has never responded. Otherwise its address is assumed to be wrong.
+  bool wait_for_first_response = false;
+  /// In a bucket with versioning, also lists the objects that delete markers hide. get() then reads the oldest version
+  /// of each object, so it also undoes an overwrite. This needs s3:ListBucketVersions and s3:GetObjectVersion.
+  bool include_deleted = false;
 };
 
 /// Opens "s3://BUCKET", "s3://BUCKET/PREFIX" or a directory, which need not exist yet. It sends no request.
