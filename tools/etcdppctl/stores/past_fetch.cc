@@ -86,6 +86,7 @@ base::Result<FetchedPast> fetch_past(PastSources& sources, const PastWish& wish,
     ETCDPP_ASSIGN(const auto around, sources.reader.around(timeline, *wish.state.time, scratch));
     times.before = around.before;
     times.after = around.after;
+    fetched.time_uncertainty = around.uncertainty;
     if (!times.before && sources.older.empty() && sources.reader.faults().empty())
       return before_all_times(times, *wish.state.time);
   }

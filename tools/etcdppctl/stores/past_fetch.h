@@ -15,6 +15,8 @@ struct FetchedPast {
   /// For recovery::read_history().
   std::vector<std::string> directories{};
   recovery::Times times{};
+  /// Says how far the members' clocks disagree about the requested time. It is empty if they agree.
+  std::string time_uncertainty{};
   /// Why the timeline alone does not lead to the state. Other files may.
   std::optional<base::Error> shortfall{};
 };

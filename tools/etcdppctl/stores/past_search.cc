@@ -35,6 +35,7 @@ struct PastSearch {
     add_times(report.history.times);
     recovery::PastStates states(env, clock, report.history, scratch, progress);
     ETCDPP_ASSIGN(report.doubts, states.check_snapshots());
+    if (!fetched.time_uncertainty.empty()) report.doubts.push_back(fetched.time_uncertainty);
     std::ranges::move(recovery::doubts_about_history(report.history.members), std::back_inserter(report.doubts));
     std::ranges::move(recovery::doubts_about_last_writes(env, report.history.members),
                       std::back_inserter(report.doubts));

@@ -21,24 +21,23 @@ std::vector<std::string> chapters_in(const std::string& place) {
 }
 
 /// Returns whether the place is an archive, or the folder of one timeline.
-base::Result<bool> add_archive(archive::Reader& reader, std::string place) {
+base::Result<bool> add_archive(archive::Reader& reader, std::string place, const objects::StoreOptions& options) {
   if (!objects::is_in_bucket(place) && !base::posix_env().list(place)) return false;
   if (place.size() > 1 && place.ends_with('/')) place.pop_back();
   const std::size_t name_at = place.rfind('/') + 1;
   const auto timeline = archive::parse_timeline(place.substr(name_at));
-  ETCDPP_ASSIGN(auto store, objects::open_store(timeline ? place.substr(0, name_at) : place));
+  ETCDPP_ASSIGN(auto store, objects::open_store(timeline ? place.substr(0, name_at) : place, options));
   return reader.add(std::move(store), timeline);
 }
 
 }  // namespace
 
-base::Result<PastSources> PastSources::open(const std::vector<std::string>& places,
-                                            const std::vector<std::string>& identity_files,
+base::Result<PastSources> PastSources::open(const std::vector<std::string>& places, const Flags& flags,
                                             base::ProgressBar& progress) {
-  ETCDPP_ASSIGN(auto identities, packing::read_identities(identity_files));
-  PastSources sources(archive::Reader(base::posix_env(), std::move(identities), progress));
+  ETCDPP_ASSIGN(const auto identities, packing::read_identities(flags.list("identity")));
+  PastSources sources(identities, store_options_of(flags), progress);
   for (const std::string& place : places) {
-    ETCDPP_ASSIGN(const bool has_timelines, add_archive(sources.reader, place));
+    ETCDPP_ASSIGN(const bool has_timelines, add_archive(sources.reader, place, sources.store_options_));
     if (!chapters_in(place).empty()) {
       sources.older.push_back(place);
     } else if (!has_timelines) {
@@ -49,15 +48,18 @@ base::Result<PastSources> PastSources::open(const std::vector<std::string>& plac
   return sources;
 }
 
-base::Result<> PastSources::unpack_snapshots(const std::vector<std::string>& identity_files, const std::string& scratch,
-                                             base::ProgressBar& progress) {
+base::Result<> PastSources::unpack_snapshots(const std::string& scratch, base::ProgressBar& progress) {
   for (std::string& file : files) {
     if (!needs_unpacking(file)) continue;
     const std::string directory = scratch + "/snapshot-" + std::to_string(unpacked_.size());
     ETCDPP_TRY(base::posix_env().make_directories(directory));
-    auto snapshot = unpack_snapshot(file, identity_files, directory, progress);
-    if (!snapshot && snapshot.error().code == objects::Errc::kNotFound)
+    auto snapshot = unpack_snapshot(file, identities_, store_options_, directory, progress);
+    if (!snapshot && snapshot.error().code == objects::Errc::kNotFound) {
       snapshot.error().context.insert(0, file + " has no archive, and is no snapshot: ");
+      if (!store_options_.include_deleted)
+        snapshot.error().next_step =
+            "Check the address. If the objects were deleted from a bucket with versioning, add --include-deleted";
+    }
     if (!snapshot) return snapshot.error();
     file = unpacked_.emplace_back(*std::move(snapshot)).path;
   }

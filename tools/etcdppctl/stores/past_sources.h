@@ -9,6 +9,7 @@
 #include <etcdpp/base/progress_bar.h>
 
 #include "cli/flags.h"
+#include "store_flags.h"
 #include "system/failure.h"
 #include "unpacked_snapshot.h"
 
@@ -30,15 +31,14 @@ inline constexpr const char* kTimelineOfFormat1 = "format-1";
 class PastSources {
  public:
   /// Lists the archives among the places. It fetches nothing.
-  static base::Result<PastSources> open(const std::vector<std::string>& places,
-                                        const std::vector<std::string>& identity_files, base::ProgressBar& progress);
+  static base::Result<PastSources> open(const std::vector<std::string>& places, const Flags& flags,
+                                        base::ProgressBar& progress);
 
   /// Decides on one timeline: that of --timeline, that of a data directory among the places, or the only one. Otherwise
   /// it fails with a list.
   Outcome<> choose_timeline(const std::string& wanted);
   /// Replaces the packed snapshots among `files` by plain copies in `scratch`.
-  base::Result<> unpack_snapshots(const std::vector<std::string>& identity_files, const std::string& scratch,
-                                  base::ProgressBar& progress);
+  base::Result<> unpack_snapshots(const std::string& scratch, base::ProgressBar& progress);
 
   /// Makes a text about working copies name the objects from which they come.
   std::string about_objects(std::string text) const;
@@ -52,13 +52,17 @@ class PastSources {
   std::vector<std::string> older;
 
  private:
-  explicit PastSources(archive::Reader archives) : reader(std::move(archives)) {}
+  PastSources(const std::vector<packing::Identity>& identities, objects::StoreOptions options,
+              base::ProgressBar& progress)
+      : reader(base::posix_env(), identities, progress), identities_(identities), store_options_(std::move(options)) {}
   /// The timelines to which the data directories and logs among `files` may belong.
   std::vector<archive::Catalog*> candidates();
   /// Whether `older` has the same history as the timeline.
   bool is_continued_by(const archive::Catalog& catalog) const;
   std::string list_of_timelines();
 
+  std::vector<packing::Identity> identities_;
+  objects::StoreOptions store_options_;
   std::vector<UnpackedSnapshot> unpacked_;
 };
 

@@ -28,7 +28,7 @@ base::Error with_advice(const base::Error& error, const std::string& address) {
     return {error.code, address + ": " + error.context + "; use another snapshot"};
   if (error.code == objects::Errc::kChanged) return {error.code, error.context + "; run the command again"};
   if (error.code == objects::Errc::kNotFound)
-    return {error.code, error.context + "; for the newest snapshot below a prefix, end the address with /"};
+    return error.with_next_step("For the newest snapshot below a prefix, end the address with /");
   return error;
 }
 
@@ -57,10 +57,10 @@ std::string with_address(std::string text, const std::string& path, const std::s
 }
 
 base::Result<UnpackedSnapshot> unpack_snapshot(const std::string& address,
-                                               const std::vector<std::string>& identity_files,
-                                               const std::string& directory, base::ProgressBar& progress) {
-  ETCDPP_ASSIGN(auto identities, packing::read_identities(identity_files));
-  ETCDPP_ASSIGN(SnapshotPlace place, open_snapshot_place(address));
+                                               const std::vector<packing::Identity>& identities,
+                                               const objects::StoreOptions& options, const std::string& directory,
+                                               base::ProgressBar& progress) {
+  ETCDPP_ASSIGN(SnapshotPlace place, open_snapshot_place(address, options));
   if (place.name.empty()) {
     ETCDPP_ASSIGN(place.name, newest_of_series(*place.store));
   }
@@ -69,7 +69,7 @@ base::Result<UnpackedSnapshot> unpack_snapshot(const std::string& address,
   packing::FileSink sink(*file);
   progress.begin("fetching", 0);
   const auto fetched =
-      place.store->get(place.name, *packing::unpack(std::move(identities), sink),
+      place.store->get(place.name, *packing::unpack(identities, sink),
                        [&progress](std::uint64_t done, std::uint64_t size) { progress.set(done, size); });
   progress.clear();
   if (!fetched) return with_advice(fetched.error(), snapshot.address);

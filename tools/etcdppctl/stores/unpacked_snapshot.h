@@ -5,6 +5,8 @@
 
 #include <etcdpp/base/progress_bar.h>
 #include <etcdpp/base/result.h>
+#include <etcdpp/objects/store.h>
+#include <etcdpp/packing/age_keys.h>
 
 namespace etcdpp::ctl {
 
@@ -24,10 +26,11 @@ struct UnpackedSnapshot {
 /// Replaces the path of a working copy in a text.
 std::string with_address(std::string text, const std::string& path, const std::string& address);
 
-/// Streams the snapshot into a new file in `directory`, which the caller removes. `identity_files` are those of
-/// --identity. Errors: those of the store and of packing, with the address and with advice.
+/// Streams the snapshot into a new file in `directory`, which the caller removes.
+/// Errors: those of the store and of packing, with the address and with advice.
 base::Result<UnpackedSnapshot> unpack_snapshot(const std::string& address,
-                                               const std::vector<std::string>& identity_files,
-                                               const std::string& directory, base::ProgressBar& progress);
+                                               const std::vector<packing::Identity>& identities,
+                                               const objects::StoreOptions& options, const std::string& directory,
+                                               base::ProgressBar& progress);
 
 }  // namespace etcdpp::ctl

@@ -1,46 +1,215 @@
 #include <etcdpp/archive/reader.h>
 
 #include <algorithm>
-#include <iterator>
+#include <mutex>
+#include <set>
 #include <tuple>
 
-#include <etcdpp/bolt/sha256.h>
-#include <etcdpp/exchange/import.h>
+#include <etcdpp/base/assert.h>
+#include <etcdpp/base/worker.h>
 #include <etcdpp/objects/errc.h>
 #include <etcdpp/packing/errc.h>
 #include <etcdpp/packing/file_sink.h>
-#include <etcdpp/packing/packing.h>
 
 #include "chunk.h"
+#include "fetcher.h"
 
 namespace etcdpp::archive {
 namespace {
 
-/// The owner of a log that is put together from the chunks of all members.
+/// The member id in a WAL that is assembled from the chunks of all members.
 constexpr std::uint64_t kNoMember = 1;
+constexpr unsigned kParallelChunks = 8;
+/// After so many refusals in a row, the cause is the credentials rather than the objects.
+constexpr unsigned kMaxRefusals = 64;
 
-/// Moments are ordered by their entries, because the clocks of the members differ.
-void take_moment(Reader::Around& around, const wal::Moment& moment, std::int64_t time) {
-  if (moment.wall_milliseconds <= time && (!around.before || moment.index > around.before->index))
-    around.before = moment;
-}
+/// Chooses the WAL chunks from the entry after `start.previous_index` up to `last_index` or the first gap. Where there
+/// is a choice, it avoids the members of `rejected`, because their other objects often fail for the same reason.
+std::vector<FetchJob> plan_chunks(const Catalog& catalog, FetchJob start, std::uint64_t last_index,
+                                  const std::vector<Item>& rejected) {
+  std::set<std::pair<std::size_t, std::uint64_t>> suspects;
+  for (const Item& item : rejected) suspects.emplace(item.store, item.member_id);
+  const auto rank = [&suspects](const Item* item) {
+    return std::tuple(!suspects.contains({item->store, item->member_id}), item->end.index, item);
+  };
+  std::vector<const Item*> chunks, candidates;
+  for (const Item& item : catalog.items)
+    if (item.is_chunk() && item.end.index > start.previous_index && item.after < last_index) chunks.push_back(&item);
+  std::ranges::sort(chunks, {}, &Item::after);
 
-/// About how much the chunks of a span take in their stores.
-std::uint64_t stored_bytes_of_log(const Catalog& catalog, Span span) {
-  std::uint64_t bytes = 0;
-  for (std::optional<Item> chunk; span.from < span.to && (chunk = catalog.chunk_after(span.from));) {
-    bytes += chunk->stored_bytes;
-    span.from = chunk->end.index;
+  std::vector<FetchJob> jobs;
+  for (auto next = chunks.begin(); start.previous_index < last_index;) {
+    for (; next != chunks.end() && (*next)->after <= start.previous_index; ++next) candidates.push_back(*next);
+    std::erase_if(candidates, [&start](const Item* item) { return !item->continues(start.previous_index); });
+    if (candidates.empty()) break;
+    start.item = *std::ranges::max(candidates, {}, rank);
+    jobs.push_back(start);
+    start.previous_index = start.item.end.index;
+    start.previous_request = start.item.request;
   }
-  return bytes;
+  return jobs;
 }
 
 }  // namespace
 
+/// The downloads of one call of the Reader.
+class Reader::Transfer {
+ public:
+  Transfer(Reader& reader, Catalog& catalog, const std::string& scratch)
+      : reader_(reader),
+        catalog_(catalog),
+        chunks_(fetcher_options(scratch + "/chunk-", kParallelChunks)),
+        snapshots_(fetcher_options(scratch + "/base-snapshot-", 1)) {}
+
+  /// Downloads objects that do not depend on each other. Base snapshots are large, so they take turns.
+  base::Result<> fetch_each(const std::vector<Item>& items, const Fetcher::Consumer& consume) {
+    std::vector<FetchJob> chunks, snapshots;
+    for (const Item& item : items) (item.is_chunk() ? chunks : snapshots).push_back({item});
+    ETCDPP_TRY(snapshots_.run(snapshots, consume));
+    return chunks_.run(chunks, consume);
+  }
+
+  /// Fills `directory` with the newest usable base snapshot and the WAL after it. Returns the last index reached.
+  base::Result<std::uint64_t> fetch_snapshot_and_wal(Span span, const std::string& directory) {
+    for (bool first_choice = true; const auto snapshot = catalog_.snapshot_for(span.from); first_choice = false) {
+      const Span rest{snapshot->end.index, span.to};
+      begin_progress(rest, snapshot->stored_bytes);
+      FetchedObject fetched;
+      base::Worker worker("fetch-snapshot");
+      worker.start([&] { fetched = snapshots_.fetch({*snapshot}); });
+      // The first choice is nearly always usable, so its WAL is fetched at the same time.
+      const auto reached = first_choice ? fetch_wal(rest, directory) : base::Result<std::uint64_t>(rest.from);
+      if (!reached) snapshots_.cancel();
+      worker.wait();
+      if (!reached) return reached.error();
+      ETCDPP_ASSIGN(const bool usable, accept(*snapshot, fetched));
+      if (usable) {
+        const std::string path = directory + "/" + wal::archived_database_name(rest.from);
+        ETCDPP_TRY(reader_.env_.rename(fetched.path, path));
+        reader_.origins_.emplace(reader_.origins_.begin(), path, address_of(*snapshot));
+        return first_choice ? reached : fetch_wal(rest, directory);
+      }
+      if (*reached != rest.from) ETCDPP_TRY(reader_.env_.remove(segment_path(directory, rest.from)));
+    }
+    begin_progress({0, span.to}, 0);
+    return fetch_wal({0, span.to}, directory);
+  }
+
+  /// Joins the chunks of a span into one WAL segment, up to the first gap. Returns the last index reached.
+  base::Result<std::uint64_t> fetch_wal(Span span, const std::string& directory) {
+    base::Env& env = reader_.env_;
+    ETCDPP_ASSIGN(const auto file, env.open(segment_path(directory, span.from), base::OpenMode::kCreateNew));
+    packing::FileSink sink(*file);
+    ChunkWriter segment(sink, {kNoMember, catalog_.timeline.cluster_id}, {});
+    FetchJob next{.item = {}, .previous_index = span.from};
+    const auto add_entry = [&](const EntryHead& head, base::BytesView entry) {
+      return head.index > next.previous_index ? segment.add(entry) : base::Result<>();
+    };
+    const auto append = [&](const Item& chunk, const FetchedObject& fetched) -> base::Result<bool> {
+      ETCDPP_ASSERT(chunk.continues(next.previous_index), "WAL chunks arrive out of order");
+      ETCDPP_ASSIGN(const bool usable, accept(chunk, fetched));
+      if (!usable) return false;
+      ETCDPP_ASSIGN(auto plain, env.open(fetched.path, base::OpenMode::kReadOnly));
+      ETCDPP_TRY(read_chunk(std::move(plain), chunk, add_entry));
+      next.previous_index = chunk.end.index;
+      next.previous_request = chunk.request;
+      return true;
+    };
+    while (next.previous_index < span.to) {
+      const std::vector<FetchJob> jobs = plan_chunks(catalog_, next, span.to, reader_.rejected_);
+      if (jobs.empty() && !find_merged_chunk(next.previous_index)) break;
+      ETCDPP_TRY(chunks_.run(jobs, append));
+    }
+    ETCDPP_TRY(next.previous_index == span.from ? env.remove(segment_path(directory, span.from)) : segment.finish());
+    return next.previous_index;
+  }
+
+  /// Returns whether the object can be used. If not, it leaves the catalog. Fails if no other copy can help.
+  base::Result<bool> accept(const Item& item, const FetchedObject& fetched) {
+    if (fetched.status) {
+      refusals_ = 0;
+      return true;
+    }
+    const base::Error& error = fetched.status.error();
+    if (fetched.failed_locally) return error;
+    if (error.code == packing::Errc::kNoIdentity && reader_.identities_.empty())
+      return base::Error(error.code, address_of(item) + "; name the file with the secret key in --identity");
+    const bool missing = error.code == objects::Errc::kNotFound;
+    if (missing) changed_stores_.insert(item.store);
+    const bool refused = error.code == objects::Errc::kRefused || error.code == objects::Errc::kBadSettings;
+    if (error.code == objects::Errc::kOutage || (refused && ++refusals_ == kMaxRefusals)) {
+      const auto in_same_store = [&item](const Item& other) { return other.store == item.store; };
+      if (std::ranges::all_of(catalog_.items, in_same_store)) return error;
+      std::erase_if(catalog_.items, in_same_store);
+      refusals_ = 0;
+    }
+    // Only the first few faults are shown, and that of a base snapshot matters most.
+    reader_.faults_.insert(item.is_chunk() ? reader_.faults_.end() : reader_.faults_.begin(),
+                           address_of(item) + (missing ? " is missing." : " cannot be used: " + error.message() + "."));
+    reader_.rejected_.push_back(item);
+    std::erase(catalog_.items, item);
+    return false;
+  }
+
+ private:
+  static std::string segment_path(const std::string& directory, std::uint64_t after) {
+    return directory + "/" + wal::segment_name(after == 0 ? wal::SegmentId{} : wal::SegmentId{1, after + 1});
+  }
+
+  Fetcher::Options fetcher_options(const std::string& path_prefix, unsigned threads) {
+    const auto progress = [this](std::uint64_t bytes) {
+      const std::lock_guard lock(progress_mutex_);
+      reader_.progress_.add(bytes);
+    };
+    return {reader_.env_, reader_.identities_, reader_.stores_, catalog_.timeline, path_prefix, threads, progress};
+  }
+
+  std::string address_of(const Item& item) const {
+    return reader_.stores_[item.store]->address(path_of(catalog_.timeline, item));
+  }
+
+  void begin_progress(Span span, std::uint64_t bytes) {
+    for (const FetchJob& job :
+         plan_chunks(catalog_, {.item = {}, .previous_index = span.from}, span.to, reader_.rejected_))
+      bytes += job.item.stored_bytes;
+    reader_.progress_.begin("fetching", bytes);
+  }
+
+  /// A running member merges small chunks and deletes them, perhaps since the listing. If an object was missing, this
+  /// lists its store again, and returns whether that has added a chunk with the entry after `index`.
+  bool find_merged_chunk(std::uint64_t index) {
+    const std::string prefix = folder_of(catalog_.timeline) + "/";
+    const std::size_t known = catalog_.items.size();
+    for (const std::size_t store : std::exchange(changed_stores_, {})) {
+      const auto visit = [&](const objects::Object& object) -> base::Result<> {
+        auto item = parse_item(std::string_view(object.name).substr(prefix.size()));
+        if (!item || !item->continues(index)) return {};
+        item->store = store;
+        item->stored_bytes = object.size;
+        if (std::ranges::count(reader_.rejected_, *item) == 0) catalog_.items.push_back(*item);
+        return {};
+      };
+      // If the listing fails, the missing object is reported as a gap.
+      static_cast<void>(reader_.stores_[store]->list(prefix, visit));
+    }
+    if (catalog_.items.size() == known) return false;
+    std::ranges::stable_sort(catalog_.items, {}, [](const Item& item) { return item.end.index; });
+    return true;
+  }
+
+  Reader& reader_;
+  Catalog& catalog_;
+  std::mutex progress_mutex_;
+  Fetcher chunks_;
+  Fetcher snapshots_;
+  std::set<std::size_t> changed_stores_;
+  unsigned refusals_ = 0;
+};
+
 base::Result<bool> Reader::add(std::unique_ptr<objects::Store> store, const std::optional<Timeline>& only) {
   bool found = false;
   progress_.begin("listing", 0);
-  // The name of each timeline begins with its year, which keeps the list away from most other things in the store.
+  // The name of each timeline begins with its year, so these prefixes skip most unrelated objects.
   for (const std::string& prefix : only ? std::vector{folder_of(*only) + "/"} : std::vector<std::string>{"19", "2"}) {
     ETCDPP_TRY(store->list(prefix, [&](const objects::Object& object) -> base::Result<> {
       const std::string_view name = object.name;
@@ -68,152 +237,70 @@ std::string Reader::address(const Catalog& catalog) const {
   return stores_[catalog.items.empty() ? 0 : catalog.items.back().store]->address(folder_of(catalog.timeline));
 }
 
-base::Result<> Reader::download(const Timeline& timeline, const Item& item, const std::string& path) {
-  if (env_.exists(path)) ETCDPP_TRY(env_.remove(path));
-  ETCDPP_ASSIGN(const auto file, env_.open(path, base::OpenMode::kCreateNew));
-  packing::FileSink sink(*file);
-  std::uint64_t shown = 0;
-  const auto show = [&](std::uint64_t done, std::uint64_t /*size*/) {
-    progress_.add(done - std::exchange(shown, done));
+base::Result<PointInTime> Reader::around(Catalog& catalog, std::int64_t time, const std::string& scratch) {
+  // The name of an object has only its last record. The others are inside the WAL chunks.
+  std::vector<TimeRecord> records;
+  std::vector<Item> unread = catalog.items;
+  records.reserve(unread.size());
+  for (const Item& item : unread) records.push_back({item.member_id, item.end, item.is_chunk()});
+  const std::vector<wal::Moment> starts = catalog.coverage().starting_points();
+  Transfer transfer(*this, catalog, scratch);
+  const auto add_records = [&](const Item& chunk, const FetchedObject& fetched) -> base::Result<bool> {
+    ETCDPP_TRY(transfer.accept(chunk, fetched));
+    for (const wal::Moment& moment : fetched.moments) records.push_back({chunk.member_id, moment});
+    return true;
   };
-  return stores_[item.store]->get(path_of(timeline, item), *packing::unpack(identities_, sink), show);
-}
-
-base::Result<> Reader::get_snapshot(const Timeline& timeline, const Item& item, const std::string& path) {
-  const base::Error other(packing::Errc::kDamaged, "it is not the database that its name says");
-  ETCDPP_TRY(download(timeline, item, path));
-  ETCDPP_ASSIGN(const auto file, env_.open(path, base::OpenMode::kReadOnly));
-  ETCDPP_ASSIGN(const std::uint64_t size, file->size());
-  bolt::Sha256::Digest stored{};
-  if (size != item.bytes || size < stored.size()) return other;
-  ETCDPP_TRY(file->read_at(size - stored.size(), stored.data(), stored.size()));
-  ETCDPP_ASSIGN(const auto digest, bolt::sha256_of(*file, size - stored.size(), [](std::uint64_t) {}));
-  const auto database = exchange::Import::open(env_, path);
-  if (digest != stored || !database || (*database)->facts().consistent_index != item.end.index) return other;
-  return {};
-}
-
-base::Result<> Reader::get_chunk(const Timeline& timeline, const Item& item, const End& end, const std::string& path,
-                                 std::vector<wal::Moment>& moments) {
-  const auto compare = [&end](std::uint64_t request) -> base::Result<> {
-    if (end.request.value_or(request) == request) return {};
-    return base::Error(packing::Errc::kDamaged, "it has another history than the entries before it");
-  };
-  if (item.after == end.index && item.request_before != 0) ETCDPP_TRY(compare(item.request_before));
-  ETCDPP_TRY(download(timeline, item, path));
-  ETCDPP_ASSIGN(auto file, env_.open(path, base::OpenMode::kReadOnly));
-  ETCDPP_ASSIGN(const auto own, read_chunk(std::move(file), item, [&](const EntryHead& head, base::BytesView) {
-                  return head.index == end.index ? compare(head.request()) : base::Result<>();
-                }));
-  moments.insert(moments.end(), own.begin(), own.end());
-  return {};
-}
-
-base::Result<bool> Reader::accept(Catalog& catalog, const Item& item, const base::Result<>& read) {
-  if (read) return true;
-  const std::error_code code = read.error().code;
-  const std::string address = stores_[item.store]->address(path_of(catalog.timeline, item));
-  if (code == packing::Errc::kNoIdentity && identities_.empty())
-    return base::Error(code, address + "; name the file with the secret key in --identity");
-  const bool is_gone = code == objects::Errc::kNotFound;
-  if (!is_gone && code != packing::Errc::kDamaged && code != packing::Errc::kNoIdentity) return read.error();
-  faults_.push_back(address + (is_gone ? " is missing." : " cannot be used: " + read.error().message() + "."));
-  std::erase(catalog.items, item);
-  return false;
-}
-
-base::Result<Reader::Around> Reader::around(Catalog& catalog, std::int64_t time, const std::string& scratch) {
-  std::vector<wal::Moment> moments = catalog.coverage().starting_points();
-  for (const Item& item : catalog.items) moments.push_back(item.end);
-  Around found;
-  for (const wal::Moment& moment : moments) take_moment(found, moment, time);
-  // The names tell only the last moment of each chunk.
-  const std::uint64_t named = found.before.value_or(wal::Moment{}).index;
-  std::vector<Item> chunks;
-  std::ranges::copy_if(catalog.items, std::back_inserter(chunks),
-                       [&](const Item& one) { return one.continues(named); });
-  progress_.begin("fetching moments", 0);
-  for (const Item& chunk : chunks)
-    ETCDPP_TRY(accept(catalog, chunk, get_chunk(catalog.timeline, chunk, {}, scratch + "/piece", moments)));
-  std::ranges::sort(moments, {}, [](const wal::Moment& one) { return std::tuple(one.index, one.wall_milliseconds); });
-  for (const wal::Moment& moment : moments) take_moment(found, moment, time);
-  const auto next =
-      found.before ? std::ranges::upper_bound(moments, found.before->index, {}, &wal::Moment::index) : moments.begin();
-  if (next != moments.end()) found.after = *next;
-  return found;
-}
-
-base::Result<std::uint64_t> Reader::fetch_snapshot(Catalog& catalog, std::uint64_t from, const std::string& directory) {
-  while (const auto item = catalog.snapshot_for(from)) {
-    const std::string path = directory + "/" + wal::archived_database_name(item->end.index);
-    progress_.begin("fetching the database", item->stored_bytes);
-    ETCDPP_ASSIGN(const bool whole, accept(catalog, *item, get_snapshot(catalog.timeline, *item, path)));
-    origins_.emplace(origins_.begin(), path, stores_[item->store]->address(path_of(catalog.timeline, *item)));
-    if (whole) return item->end.index;
-    ETCDPP_TRY(env_.remove(path));
+  progress_.begin("fetching time records", 0);
+  while (true) {
+    PointInTime point = find_point_in_time(records, time);
+    const auto needed = std::ranges::stable_partition(unread, [&point](const Item& item) {
+      const auto first = point.consulted.upper_bound({item.member_id, item.after});
+      return !item.is_chunk() || first == point.consulted.end() || *first > std::pair(item.member_id, item.end.index);
+    });
+    if (needed.empty()) {
+      // A new cluster is empty from the start of its timeline until its first record.
+      if (!point.before && !starts.empty() && starts.front().wall_milliseconds <= time) point.before = starts.front();
+      return point;
+    }
+    ETCDPP_TRY(transfer.fetch_each(std::vector<Item>(needed.begin(), needed.end()), add_records));
+    unread.erase(needed.begin(), needed.end());
   }
-  return 0;
-}
-
-base::Result<std::uint64_t> Reader::fetch_log(Catalog& catalog, Span span, const std::string& directory) {
-  const wal::SegmentId id = span.from == 0 ? wal::SegmentId{} : wal::SegmentId{1, span.from + 1};
-  const std::string segment = directory + "/" + wal::segment_name(id), path = directory + ".piece";
-  ETCDPP_ASSIGN(const auto file, env_.open(segment, base::OpenMode::kCreateNew));
-  packing::FileSink sink(*file);
-  ChunkWriter log(sink, {kNoMember, catalog.timeline.cluster_id}, {});
-  progress_.begin("fetching the log", stored_bytes_of_log(catalog, span));
-  End end{span.from};
-  for (std::optional<Item> chunk; end.index < span.to && (chunk = catalog.chunk_after(end.index));) {
-    std::vector<wal::Moment> moments;
-    ETCDPP_ASSIGN(const bool whole, accept(catalog, *chunk, get_chunk(catalog.timeline, *chunk, end, path, moments)));
-    if (!whole) continue;
-    ETCDPP_ASSIGN(auto plain, env_.open(path, base::OpenMode::kReadOnly));
-    ETCDPP_TRY(read_chunk(std::move(plain), *chunk, [&](const EntryHead& head, base::BytesView entry) {
-      return head.index > end.index ? log.add(entry) : base::Result<>();
-    }));
-    end = {chunk->end.index, chunk->request};
-  }
-  ETCDPP_TRY(end.index == span.from ? env_.remove(segment) : log.finish());
-  return end.index;
 }
 
 base::Result<std::vector<std::string>> Reader::fetch(Catalog& catalog, Span span, const std::string& scratch) {
+  Transfer transfer(*this, catalog, scratch);
   std::vector<std::string> directories;
-  for (std::optional<std::uint64_t> from = span.from; from;) {
+  // It is 0 for the first directory, and then the index at the end of each gap.
+  std::optional<std::uint64_t> after = 0;
+  do {
     const std::string directory =
         scratch + "/" + wal::chapter_name({catalog.timeline.cluster_id, kNoMember, origins_.size()});
     ETCDPP_TRY(env_.make_directories(directory));
     origins_.emplace_back(directory, address(catalog));
-    bool has_snapshot = false;
-    if (std::exchange(span.from, 0) != 0) {
-      ETCDPP_ASSIGN(from, fetch_snapshot(catalog, *from, directory));
-      has_snapshot = *from != 0;
-    }
-    ETCDPP_ASSIGN(const std::uint64_t reached, fetch_log(catalog, {*from, span.to}, directory));
-    if (has_snapshot || reached != *from) directories.push_back(directory);
-    from = catalog.next_log_after(reached);
-    if (from >= span.to) break;
-  }
+    const auto reached = *after == 0 ? transfer.fetch_snapshot_and_wal(span, directory)
+                                     : transfer.fetch_wal({*after, span.to}, directory);
+    if (!reached) return reached.error();
+    if (*reached != *after) directories.push_back(directory);
+    after = catalog.next_log_after(*reached);
+  } while (after && *after < span.to);
   progress_.clear();
   return directories;
 }
 
 base::Result<> Reader::check_all(Catalog& catalog, const std::string& scratch) {
-  const std::vector<Item> items = catalog.items;
-  const std::string path = scratch + "/object";
   std::uint64_t total = 0;
-  for (const Item& item : items) total += item.stored_bytes;
+  for (const Item& item : catalog.items) total += item.stored_bytes;
   progress_.begin("reading all objects", total);
-  for (const Item& item : items) {
-    std::vector<wal::Moment> moments;
-    const auto read = item.is_chunk() ? get_chunk(catalog.timeline, item, {}, path, moments)
-                                      : get_snapshot(catalog.timeline, item, path);
-    // A member may have joined it with others, or it has expired.
-    if (!read && read.error().code == objects::Errc::kNotFound) continue;
-    ETCDPP_TRY(accept(catalog, item, read));
-  }
+  Transfer transfer(*this, catalog, scratch);
+  const auto check = [&transfer](const Item& item, const FetchedObject& fetched) -> base::Result<bool> {
+    // A member may have merged or expired the object since the listing.
+    if (fetched.status || fetched.status.error().code != objects::Errc::kNotFound)
+      ETCDPP_TRY(transfer.accept(item, fetched));
+    return true;
+  };
+  ETCDPP_TRY(transfer.fetch_each(catalog.items, check));
   progress_.clear();
-  return env_.exists(path) ? env_.remove(path) : base::Result<>();
+  return {};
 }
 
 }  // namespace etcdpp::archive

@@ -93,7 +93,7 @@ Outcome<> run_archive_list(Session& session) {
 Outcome<PastSources> open_named_archives(const Session& session, bool may_be_empty, base::ProgressBar& progress) {
   if (session.arguments().empty()) return fail(kBadArgs, "name an archive: the value of --wal-archive");
   if (auto known = check_report_format(session); !known) return std::unexpected(known.error());
-  auto sources = PastSources::open(session.arguments(), session.flags.list("identity"), progress);
+  auto sources = PastSources::open(session.arguments(), session.flags, progress);
   if (!sources) return failed_offline(sources.error());
   if (may_be_empty) sources->files.clear();
   if (!sources->files.empty())
@@ -116,7 +116,7 @@ Command archive_commands() {
                                    "only the names of the objects, and needs neither a key nor a cluster.",
                         .examples = "$ etcdppctl archive list s3://backups/etcd\n"
                                     "$ etcdppctl archive list /var/backups/etcd-archive -w json",
-                        .flags = {kIdentityFlag, kTimelineFlag, kLifeFlag},
+                        .flags = {kIdentityFlag, kIncludeDeletedFlag, kStoreTimeoutFlag, kTimelineFlag, kLifeFlag},
                         .run = run_archive_list,
                         .children = {},
                         .group_flags = {},

@@ -225,6 +225,8 @@ Command archive_verify_command() {
               "$ etcdppctl archive verify s3://backups/etcd --identity backup.key\n"
               "$ etcdppctl archive verify /var/backups/etcd-archive --offline --all",
           .flags = {kIdentityFlag,
+                    kIncludeDeletedFlag,
+                    kStoreTimeoutFlag,
                     kTimelineFlag,
                     kLifeFlag,
                     {"all", 0, kBool, "false", "read every base snapshot and WAL chunk, and fail if there is a gap"},

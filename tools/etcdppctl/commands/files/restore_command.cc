@@ -62,6 +62,7 @@ base::ShellCommand restore_from(const Session& session) {
   command.word("restore");
   for (const std::string& path : session.arguments()) command.path(path);
   for (const std::string& file : session.flags.list("identity")) command.flag("--identity", file);
+  if (session.flags.boolean("include-deleted")) command.word("--include-deleted");
   return command;
 }
 
@@ -96,7 +97,7 @@ void start_above(const HighWaterMark& mark, const Flags& flags, const PastWish& 
 
 base::Result<PastReport> restore_past(const Session& session, PastSources& sources, const PastWish& wish, HighWaterMark& mark, recovery::RestoreOptions& options, ScratchDirectory& scratch,
                                       base::ProgressBar& progress) {
-  ETCDPP_TRY(sources.unpack_snapshots(session.flags.list("identity"), scratch.path(), progress));
+  ETCDPP_TRY(sources.unpack_snapshots(scratch.path(), progress));
   auto found = find_past_state(sources, wish, options.rows, scratch.path(), options.clock, progress);
   if (!found || !found->point) return found;
   PastReport& report = *found;
@@ -139,7 +140,7 @@ Outcome<> run_past_restore(Session& session) {
   const base::Result<> usable = recovery::check_restore(*options);
   if (!usable && (wish->names_a_state() || usable.error().code != recovery::Errc::kExists)) return failed_offline(usable.error());
   base::ProgressBar progress(clock, base::ProgressBar::standard_error());
-  auto sources = PastSources::open(session.arguments(), session.flags.list("identity"), progress);
+  auto sources = PastSources::open(session.arguments(), session.flags, progress);
   if (!sources) return failed_offline(sources.error());
   HighWaterMark mark;
   mark.add(*sources);
@@ -167,6 +168,8 @@ Command restore_command() {
                              {"latest", 0, kBool, "false", "restore the newest state; unless --bump-revision is given, continue a billion revisions above every timeline"},
                              {"term", 0, kInt, "0", "Raft term to start in, the same on all members (default: above every timeline, or 1 with --format etcd)"},
                              kIdentityFlag,
+                             kIncludeDeletedFlag,
+                             kStoreTimeoutFlag,
                              kTimelineFlag, kLifeFlag,
                              {"dry-run", 0, kBool, "false", "show what would be used and what can be restored, without writing anything"}});
   return {.name = "restore",

@@ -43,7 +43,8 @@ Outcome<std::string> one_file(Session& session) {
 }
 
 base::Result<UnpackedSnapshot> unpack_into(const ScratchDirectory& scratch, const Session& session, const std::string& address, base::ProgressBar& bar) {
-  ETCDPP_ASSIGN(UnpackedSnapshot snapshot, unpack_snapshot(address, session.flags.list("identity"), scratch.path(), bar));
+  ETCDPP_ASSIGN(const auto identities, packing::read_identities(session.flags.list("identity")));
+  ETCDPP_ASSIGN(UnpackedSnapshot snapshot, unpack_snapshot(address, identities, store_options_of(session.flags), scratch.path(), bar));
   if (snapshot.address != address) session.io.err << "The newest snapshot is " << readable_message(snapshot.address) << ".\n";
   return snapshot;
 }
@@ -253,6 +254,7 @@ Outcome<> run_restore(Session& session) {
   base::ShellCommand same_state(session.program);
   same_state.word("snapshot").word("restore").path(options->snapshot);
   for (const std::string& file : session.flags.list("identity")) same_state.flag("--identity", file);
+  if (session.flags.boolean("include-deleted")) same_state.word("--include-deleted");
   if (options->skip_hash_check) same_state.word("--skip-hash-check");
   if (!warn_of_missing_writes(session, *path) && options->skip_hash_check && !as_etcdutl)
     session.io.err << "If this file is a copy of a member's database, it lacks the last writes, which only its log had.\n";
@@ -265,6 +267,8 @@ std::vector<FlagSpec> snapshot_restore_flags() {
   std::vector<FlagSpec> flags = restore_flags();
   flags.insert(flags.end(), {kTimeoutFlag,
                              kIdentityFlag,
+                             kIncludeDeletedFlag,
+                             kStoreTimeoutFlag,
                              {"skip-hash-check", 0, kBool, "false", "accept a snapshot without a hash or with a wrong one, such as a copy of a member's database"},
                              {"dry-run", 0, kBool, "false", "do the same work, but leave no directory behind"},
                              {"initial-memory-map-size", 0, kInt, "10737418240", "accepted for scripts written for etcdutl, and not needed"}});
@@ -305,7 +309,7 @@ Command snapshot_commands() {
                     .summary = "Checks a saved snapshot, and shows its hash, revision, keys, size and version",
                     .arguments = "<file>",
                     .examples = "$ etcdppctl snapshot status backup.db\n$ etcdppctl snapshot status backup.db -w json",
-                    .flags = {kTimeoutFlag, kIdentityFlag},
+                    .flags = {kTimeoutFlag, kIdentityFlag, kIncludeDeletedFlag, kStoreTimeoutFlag},
                     .run = run_status,
                     .children = {},
                     .group_flags = {},

@@ -101,11 +101,11 @@ Outcome<Plan> plan_from_files(const Flags& flags, PlanSearch& search, const base
     return fail(kError,
                 readable_message("no working copy can be made in " + base::parent_directory(own_temporary_path()) +
                                  " (" + scratch.error().code.message() + "); name another directory in TMPDIR"));
-  auto places = PastSources::open(flags.list("from"), flags.list("identity"), progress);
+  auto places = PastSources::open(flags.list("from"), flags, progress);
   if (!places) return failed_offline(places.error());
   if (auto chosen = places->choose_timeline(wanted_timeline(flags)); !chosen) return std::unexpected(chosen.error());
   const auto tried = [&]() -> base::Result<> {
-    ETCDPP_TRY(places->unpack_snapshots(flags.list("identity"), (*scratch)->path(), progress));
+    ETCDPP_TRY(places->unpack_snapshots((*scratch)->path(), progress));
     for (const Round& round : rounds_for(*places, search.wish)) {
       ETCDPP_ASSIGN(const auto work,
                     base::TemporaryDirectory::create(base::posix_env(), (*scratch)->path() + "/round", ""));
@@ -189,6 +189,8 @@ Command undelete_command() {
                 {"storage-prefix", 0, kText, "/registry", "--etcd-prefix of the Kubernetes API server"},
                 {"from", 0, kList, "", "read these snapshots, archives, data directories or databases"},
                 kIdentityFlag,
+                kIncludeDeletedFlag,
+                kStoreTimeoutFlag,
                 kTimelineFlag,
                 kLifeFlag,
                 {"rev", 0, kInt, "0", "restore the keys that existed at this revision, as they were then"},

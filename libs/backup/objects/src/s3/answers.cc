@@ -66,7 +66,9 @@ std::optional<ListPage> read_list_page(const XmlElement& document) {
   ListPage page;
   // Not every server encodes the keys when it is asked to.
   const bool encoded = document["EncodingType"].text == "url";
-  const auto key_in = [encoded](const XmlElement& field) { return encoded ? uri_decoded(field.text) : std::optional(field.text); };
+  const auto key_in = [encoded](const XmlElement& field) {
+    return encoded ? uri_decoded(field.text) : std::optional(field.text);
+  };
   for (const XmlElement& entry : document.children) {
     if (entry.name != "Contents" && entry.name != "Version") continue;
     const auto key = key_in(entry["Key"]);

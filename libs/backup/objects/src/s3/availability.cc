@@ -34,7 +34,8 @@ base::Result<> Availability::keep_waiting(const base::Error& error, const StoreO
   if (!down_since_) down_since_ = now;
   const base::Duration left = options.outage_timeout - (now - *down_since_);
   if (left <= base::Duration::zero())
-    return base::Error(Errc::kOutage, error.context + "; gave up after waiting " + whole_seconds(options.outage_timeout));
+    return base::Error(Errc::kOutage,
+                       error.context + "; gave up after waiting " + whole_seconds(options.outage_timeout));
   if (now >= next_warning_) {
     next_warning_ = now + kOutageWarningInterval;
     options.warn("the object store is unavailable; retrying for another " + whole_seconds(left) + ": " + error.context);

@@ -58,7 +58,8 @@ class Download {
     request.receiver = [this](const Response& head, base::BytesView piece) { return take(head, piece); };
     position_.reset();
     ETCDPP_TRY(client_.attempt(request));
-    if (done_ < size_) return base::Error(Errc::kUnavailable, "it sends only a part of " + client_.address(request.key));
+    if (done_ < size_)
+      return base::Error(Errc::kUnavailable, "it sends only a part of " + client_.address(request.key));
     return {};
   }
 
@@ -100,7 +101,8 @@ class Download {
 
 class BucketStore final : public Store {
  public:
-  BucketStore(std::string prefix, std::unique_ptr<BucketClient> client) : prefix_(std::move(prefix)), client_(std::move(client)) {}
+  BucketStore(std::string prefix, std::unique_ptr<BucketClient> client)
+      : prefix_(std::move(prefix)), client_(std::move(client)) {}
 
   std::string address(const std::string& name) const override { return client_->address(prefix_ + name); }
 
@@ -189,7 +191,9 @@ class BucketStore final : public Store {
     const auto responds = [&](const ListedObject& other) {
       if (other.object.name == failed.object.name) return false;
       Request request = request_to_read(other);
-      request.receiver = [](const Response&, base::BytesView) -> base::Result<> { return base::Error(Errc::kCancelled); };
+      request.receiver = [](const Response&, base::BytesView) -> base::Result<> {
+        return base::Error(Errc::kCancelled);
+      };
       const auto answer = client_->attempt(request);
       return answer || answer.error().code != Errc::kUnavailable;
     };
@@ -214,7 +218,9 @@ class BucketStore final : public Store {
 
 std::unique_ptr<Store> open_bucket(Location location, Settings settings, std::unique_ptr<Http> http,
                                    const StoreOptions& options) {
-  return std::make_unique<BucketStore>(std::move(location.prefix), std::make_unique<BucketClient>(std::move(location.bucket), std::move(settings), std::move(http), options));
+  return std::make_unique<BucketStore>(
+      std::move(location.prefix),
+      std::make_unique<BucketClient>(std::move(location.bucket), std::move(settings), std::move(http), options));
 }
 
 }  // namespace etcdpp::objects

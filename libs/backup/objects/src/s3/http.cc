@@ -73,7 +73,8 @@ class SocketHttp final : public Http {
                                  .target = call.target,
                                  .headers = {call.headers.begin(), call.headers.end()},
                                  .timeouts = kBucketTimeouts};
-    if (call.proxy) request.proxy = net::HttpsProxy{call.proxy->server.host(), call.proxy->server.port(), call.proxy->login};
+    if (call.proxy)
+      request.proxy = net::HttpsProxy{call.proxy->server.host(), call.proxy->server.port(), call.proxy->login};
     if (call.body.size() > 0) request.shared.push_back(call.body);
     auto running = (call.server.secure ? *secure_ : plain_).send(call.server.url(), std::move(request), reception);
     while (!reception.result && !call.cancelled()) thread_.step(kCancelCheck);

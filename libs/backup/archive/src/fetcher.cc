@@ -1,0 +1,132 @@
+#include "fetcher.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <etcdpp/base/ordered_work.h>
+#include <etcdpp/bolt/sha256.h>
+#include <etcdpp/exchange/import.h>
+#include <etcdpp/objects/errc.h>
+#include <etcdpp/packing/errc.h>
+#include <etcdpp/packing/packing.h>
+
+#include "chunk.h"
+
+namespace etcdpp::archive {
+namespace {
+
+base::Error wrong_snapshot() {
+  return {packing::Errc::kDamaged, "it is not the base snapshot that its name describes"};
+}
+
+/// Overwrites a working file. It verifies the SHA-256 at the end of a base snapshot on the way, and leaves it out, so
+/// that later readers of the file do not compute it again.
+class UnpackedFile final : public packing::Sink {
+ public:
+  UnpackedFile(base::File& file, const Item& item, bool& write_failed)
+      : file_(file), item_(item), write_failed_(write_failed) {}
+
+  base::Result<> write(base::BytesView bytes) override {
+    if (!item_.is_chunk()) {
+      if (item_.bytes < bolt::Sha256::kSize || size_ + stored_hash_.size() + bytes.size() > item_.bytes)
+        return wrong_snapshot();
+      const base::BytesView content = bytes.substr(0, item_.bytes - bolt::Sha256::kSize - size_);
+      stored_hash_ += bytes.substr(content.size());
+      hash_.add(content);
+      bytes = content;
+    }
+    size_ += bytes.size();
+    return noted(file_.write_at(size_ - bytes.size(), bytes));
+  }
+
+  base::Result<> finish() override {
+    if (!item_.is_chunk() && !std::ranges::equal(hash_.digest(), stored_hash_)) return wrong_snapshot();
+    return noted(file_.truncate(size_));
+  }
+
+ private:
+  base::Result<> noted(base::Result<> written) {
+    write_failed_ = !written;
+    return written;
+  }
+
+  base::File& file_;
+  const Item& item_;
+  bool& write_failed_;
+  std::uint64_t size_ = 0;
+  bolt::Sha256 hash_;
+  base::Bytes stored_hash_;
+};
+
+base::Result<> verify_fetched_snapshot(base::Env& env, const Item& item, const std::string& path) {
+  const auto database = exchange::Import::open(env, path);
+  if (!database || (*database)->facts().consistent_index != item.end.index) return wrong_snapshot();
+  return {};
+}
+
+base::Result<> verify_fetched_chunk(base::Env& env, const FetchJob& job, FetchedObject& fetched) {
+  const auto check_request = [&job](std::uint64_t request) -> base::Result<> {
+    if (job.previous_request.value_or(request) == request) return {};
+    return base::Error(packing::Errc::kDamaged, "it has another history than the entries before it");
+  };
+  const auto check_entry = [&](const EntryHead& head, base::BytesView) {
+    return head.index == job.previous_index ? check_request(head.request()) : base::Result<>();
+  };
+  if (job.item.after == job.previous_index && job.item.request_before != 0)
+    ETCDPP_TRY(check_request(job.item.request_before));
+  ETCDPP_ASSIGN(auto file, env.open(fetched.path, base::OpenMode::kReadOnly));
+  ETCDPP_ASSIGN(fetched.moments, read_chunk(std::move(file), job.item, check_entry));
+  return {};
+}
+
+}  // namespace
+
+Fetcher::Fetcher(Options options) : options_(std::move(options)), stores_(options_.threads) {
+  for (auto& handles : stores_)
+    for (const auto& store : options_.stores) handles.push_back(store->clone([this] { return cancelled_.load(); }));
+}
+
+Fetcher::~Fetcher() {
+  for (unsigned thread = 0; thread < options_.threads; ++thread)
+    static_cast<void>(options_.env.remove(working_file(thread)));
+}
+
+base::Result<> Fetcher::run(std::span<const FetchJob> jobs, const Consumer& consume) {
+  if (jobs.empty()) return {};
+  std::vector<FetchedObject> results(options_.threads);
+  base::Result<bool> go_on = true;
+  const auto prepare = [&](std::size_t job, unsigned thread) { results[thread] = fetch(jobs[job], thread); };
+  const auto finish = [&](std::size_t job, unsigned thread) -> base::Result<> {
+    go_on = consume(jobs[job].item, results[thread]);
+    if (go_on && *go_on) return {};
+    cancel();
+    return base::Error(objects::Errc::kCancelled);
+  };
+  const base::OrderedWork work{.jobs = jobs.size(), .prepare = prepare, .finish = finish};
+  if (!work.run(options_.threads)) cancelled_ = false;
+  if (!go_on) return go_on.error();
+  return {};
+}
+
+FetchedObject Fetcher::fetch(const FetchJob& job, unsigned thread) {
+  FetchedObject fetched{.path = working_file(thread)};
+  fetched.status = download(job.item, *stores_[thread][job.item.store], fetched);
+  if (fetched.status)
+    fetched.status = job.item.is_chunk() ? verify_fetched_chunk(options_.env, job, fetched)
+                                         : verify_fetched_snapshot(options_.env, job.item, fetched.path);
+  return fetched;
+}
+
+base::Result<> Fetcher::download(const Item& item, objects::Store& store, FetchedObject& fetched) const {
+  const auto file = options_.env.open(fetched.path, base::OpenMode::kCreate);
+  fetched.failed_locally = !file;
+  if (!file) return file.error();
+  UnpackedFile sink(**file, item, fetched.failed_locally);
+  std::uint64_t reported = 0;
+  const auto report = [&](std::uint64_t done, std::uint64_t /*size*/) {
+    options_.progress(done - std::exchange(reported, done));
+  };
+  return store.get(path_of(options_.timeline, item), *packing::unpack(options_.identities, sink), report);
+}
+
+}  // namespace etcdpp::archive
