@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include <etcdpp/base/base64.h>
+#include <etcdpp/base/key_pipe.h>
 #include <etcdpp/credentials/errc.h>
 
 #include "signature.h"
@@ -24,6 +25,7 @@ constexpr double kNever = std::numeric_limits<double>::infinity();
 
 base::Result<std::string> read_key_file(base::Env& env, const std::string& path) {
   if (path.empty()) return std::string();
+  if (base::is_pipe(path)) return base::read_key_pipe(path, kLargestKeyFile);
   ETCDPP_ASSIGN(const auto file, env.open(path, base::OpenMode::kReadOnly));
   std::string content(kLargestKeyFile + 1, '\0');
   ETCDPP_ASSIGN(const std::size_t size, file->read_at(0, content.data(), content.size()));

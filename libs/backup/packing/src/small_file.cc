@@ -6,10 +6,13 @@
 #include <cstdio>
 #include <memory>
 
+#include <etcdpp/base/key_pipe.h>
+
 namespace etcdpp::packing {
 
 base::Result<std::string> read_small_file(const std::string& path) {
   constexpr std::size_t kLargest = 1u << 20;
+  if (base::is_pipe(path)) return base::read_key_pipe(path, kLargest);
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "re"), std::fclose);
   if (!file) return base::errno_error(errno, path);
   std::string text;

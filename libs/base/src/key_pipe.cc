@@ -1,0 +1,60 @@
+#include <etcdpp/base/key_pipe.h>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <map>
+#include <mutex>
+#include <utility>
+
+#include <etcdpp/base/guarded.h>
+
+namespace etcdpp::base {
+namespace {
+
+struct RememberedPipes {
+  std::mutex mutex;
+  std::map<std::pair<dev_t, ino_t>, std::string> contents ETCDPP_GUARDED_BY(mutex);
+};
+
+Result<std::string> drain_pipe(int fd, const std::string& path, std::size_t max_bytes) {
+  // Reads block while the pipe has a writer.
+  if (::fcntl(fd, F_SETFL, 0) != 0) return errno_error(errno, path);
+  std::array<char, 4096> buffer{};
+  std::string content;
+  while (content.size() <= max_bytes) {
+    const ssize_t count = ::read(fd, buffer.data(), buffer.size());
+    if (count == 0) return content;
+    if (count < 0 && errno != EINTR) return errno_error(errno, path);
+    if (count > 0) content.append(buffer.data(), static_cast<std::size_t>(count));
+  }
+  return errno_error(EFBIG, path);
+}
+
+}  // namespace
+
+bool is_pipe(const std::string& path) {
+  struct stat status = {};
+  return ::stat(path.c_str(), &status) == 0 && S_ISFIFO(status.st_mode);
+}
+
+Result<std::string> read_key_pipe(const std::string& path, std::size_t max_bytes) {
+  // It is never destroyed, because other threads may still run while the process exits.
+  static RememberedPipes& pipes = *new RememberedPipes;
+  struct stat status = {};
+  if (::stat(path.c_str(), &status) != 0) return errno_error(errno, path);
+  const std::lock_guard lock(pipes.mutex);
+  const auto [known, is_first] = pipes.contents.try_emplace(std::pair(status.st_dev, status.st_ino));
+  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | (is_first ? 0 : O_NONBLOCK));
+  if (fd < 0) return errno_error(errno, path);
+  auto content = drain_pipe(fd, path, max_bytes);
+  ::close(fd);
+  if (!content) return content;
+  if (!content->empty()) known->second = *content;
+  return known->second;
+}
+
+}  // namespace etcdpp::base
