@@ -101,6 +101,10 @@ def compare(seed, setup, program, loader):
     sent = [json.loads(line) for line in done.stdout.splitlines()]
     ours = [essence(**request) for request in sent]
     detail = "\n".join(map(str, [*setup.texts, setup.env, "etcdpp:", *ours, done.stderr]))
+    if "AWS_DEFAULT_PROFILE and [DEFAULT] are ignored" in done.stderr:
+        inherited = "AWS_DEFAULT_PROFILE" in setup.env or any("[DEFAULT]" in text for text in setup.texts)
+        check(f"seed {seed} has the setting that is ignored", inherited, detail)
+        return "not compared: etcdpp names an inherited profile that it ignores"
     try:
         theirs = requests_of_botocore(setup, loader)
     except botocore.exceptions.BotoCoreError as error:

@@ -172,6 +172,23 @@ TEST_CASE_FIXTURE(Account, "s3: an inherited setting does not take a backup away
   }
 }
 
+TEST_CASE_FIXTURE(Account, "s3: an inherited profile does not take a backup away from AWS") {
+  write("config",
+        "[profile own]\nendpoint_url=http://own\n[profile ca]\nca_bundle=/ca\n[profile "
+        "china]\nregion=cn-north-1\n[profile broken]\nregion=?\n");
+  variables["AWS_DEFAULT_PROFILE"] = "own";
+  // Without other credentials, no backup can have worked.
+  CHECK(read_settings(options.variable).value().s3.has_value());
+  write("credentials", "[default]\naws_access_key_id=k\naws_secret_access_key=s\n");
+  for (const char* profile : {"own", "ca", "china", "broken"}) {
+    variables["AWS_DEFAULT_PROFILE"] = profile;
+    const Settings read = read_settings(options.variable).value();
+    CHECK_FALSE(read.s3.has_value());
+    CHECK(read.ca_bundle.empty());
+    CHECK(read.warnings.size() == 1);
+  }
+}
+
 TEST_CASE_FIXTURE(Account, "s3: a profile with keys may be its own source, but not part of a circle") {
   const std::string first = "[default]\naws_access_key_id=k\naws_secret_access_key=s\nrole_arn=r\nsource_profile=";
   write("config", first + "default");

@@ -135,15 +135,25 @@ base::Result<Settings> settings_by(Rules rules, const AwsFiles& files, const Var
   return settings;
 }
 
+/// AWS redirects to the region of a bucket only within a partition. GovCloud has no domain of its own.
+bool has_same_server(const Settings& a, const Settings& b) {
+  const auto partition = [](const std::string& region) {
+    const std::string host = aws_endpoint("s3", region).authority;
+    return region.starts_with("us-gov-") ? "us-gov" : host.substr(("s3." + region).size());
+  };
+  return a.s3 == b.s3 && a.ca_bundle == b.ca_bundle && (a.s3 || partition(a.region) == partition(b.region));
+}
+
 }  // namespace
 
 base::Result<Settings> read_settings(const Variables& variable) {
   ETCDPP_ASSIGN(const AwsFiles files, AwsFiles::read(variable));
   auto all = settings_by(Rules::kAll, files, variable), basic = settings_by(Rules::kBasic, files, variable);
   // A backup must not alternate between two servers, so this fallback does not depend on which of them answers.
-  const bool loses_server = basic && basic->s3 && (!all || all->s3 != basic->s3);
-  const bool loses_ca = basic && all && !basic->ca_bundle.empty() && all->ca_bundle != basic->ca_bundle;
-  if (!(loses_server || loses_ca) || !plan_credentials(variable, Rules::kBasic)) return all;
+  const auto plan = plan_credentials(variable, Rules::kBasic);
+  if (!basic || !plan) return all;
+  const bool uses_sts = std::holds_alternative<WebIdentity>(plan->origin);
+  if (all && has_same_server(*all, *basic) && (!uses_sts || all->sts == basic->sts)) return all;
   basic->warnings.emplace_back(
       "AWS_DEFAULT_PROFILE and [DEFAULT] are ignored: they conflict with the server or the CA that is configured "
       "without them. Choose the profile with AWS_PROFILE");
