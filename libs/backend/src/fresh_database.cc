@@ -38,18 +38,24 @@ base::Result<> begin_writing(const Environment& environment) {
 
 FreshDatabase::FreshDatabase(const Options& options) : options_(options) {}
 
-base::Result<std::unique_ptr<FreshDatabase>> FreshDatabase::create(const Options& options) {
+base::Result<std::unique_ptr<FreshDatabase>> FreshDatabase::create(const Options& options) { return adopt(options, ""); }
+
+base::Result<std::unique_ptr<FreshDatabase>> FreshDatabase::adopt(const Options& options, const std::string& file) {
   const DatabasePaths paths(options);
   base::Env& env = *options.env;
   std::unique_ptr<FreshDatabase> fresh(new FreshDatabase(options));
   ETCDPP_TRY(env.make_directories(paths.directory));
   ETCDPP_ASSIGN(fresh->lock_, take_lock(options, paths));
   if (env.exists(paths.database)) return base::Error(Errc::kNotADatabase, paths.database + " already exists");
-  ETCDPP_ASSIGN(auto unfinished, UnfinishedDatabase::create(options, fresh->lock_));
+  const bool moved = !file.empty() && env.rename(file, paths.unfinished);
+  ETCDPP_ASSIGN(auto unfinished, moved ? UnfinishedDatabase::open(options, fresh->lock_, false) : UnfinishedDatabase::create(options, fresh->lock_));
   fresh->environment_ = std::move(unfinished.environment);
   fresh->preallocation_ = std::move(unfinished.preallocation);
   ETCDPP_TRY(set_synced(*fresh->environment_, false));
   ETCDPP_TRY(fresh->begin());
+  if (moved) {
+    ETCDPP_ASSIGN(fresh->last_adopted_key_, fresh->transaction_->keep_only_key_rows());
+  }
   return fresh;
 }
 
@@ -77,8 +83,9 @@ base::Result<> FreshDatabase::commit() {
 
 base::Result<> FreshDatabase::add(Bucket bucket, base::BytesView key, base::BytesView value) {
   ETCDPP_ASSERT(transaction_ != nullptr, "a row for a database that is finished or has failed");
+  if (bucket == Bucket::kKey && last_adopted_key_ && key <= *last_adopted_key_) return {};
   const std::size_t size = key.size() + value.size();
-  if (slice_ != 0 && slice_ + size > kSliceBytes) {
+  if (!last_adopted_key_ && slice_ != 0 && slice_ + size > kSliceBytes) {
     ETCDPP_TRY(commit());
     ETCDPP_TRY(begin_writing(*environment_));
     ETCDPP_TRY(begin());

@@ -7,11 +7,15 @@
 namespace etcdpp::backend {
 
 base::Result<UnfinishedDatabase> UnfinishedDatabase::create(const Options& options, std::shared_ptr<void> keep_alive) {
+  ETCDPP_TRY(remove(*options.env, DatabasePaths(options)));
+  return open(options, std::move(keep_alive), true);
+}
+
+base::Result<UnfinishedDatabase> UnfinishedDatabase::open(const Options& options, std::shared_ptr<void> keep_alive, bool is_new) {
   const DatabasePaths paths(options);
   base::Env& env = *options.env;
-  ETCDPP_TRY(remove(env, paths));
   UnfinishedDatabase out;
-  ETCDPP_ASSIGN(out.environment, Environment::open(paths.unfinished, options.map_size, options.max_readers, true, std::move(keep_alive)));
+  ETCDPP_ASSIGN(out.environment, Environment::open(paths.unfinished, options.map_size, options.max_readers, is_new, std::move(keep_alive)));
   // One sync per slice is enough, not two, because the copy has no value until the last slice is written.
   ETCDPP_TRY(out.environment->set_lazy_meta(true));
   ETCDPP_ASSIGN(auto file, env.open(paths.unfinished, base::OpenMode::kReadWrite));

@@ -20,6 +20,8 @@ struct UnfinishedDatabase {
   /// Creates an empty one, and removes what an earlier one has left. Its meta pages are written lazily
   /// (Environment::set_lazy_meta).
   static base::Result<UnfinishedDatabase> create(const Options& options, std::shared_ptr<void> keep_alive);
+  /// Opens the file under that name. Unless it is new, this commits nothing.
+  static base::Result<UnfinishedDatabase> open(const Options& options, std::shared_ptr<void> keep_alive, bool is_new);
   /// Removes such a database and its lock file, if they exist.
   static base::Result<> remove(base::Env& env, const DatabasePaths& paths);
 };

@@ -144,6 +144,29 @@ base::Result<> WriteTransaction::erase(Bucket bucket, base::BytesView key) {
   return {};
 }
 
+base::Result<base::Bytes> WriteTransaction::keep_only_key_rows() {
+  const EngineCall call(environment_->path());
+  const auto last_key_of = [this](MDB_dbi tree) -> base::Result<base::Bytes> {
+    MDB_cursor* opened = nullptr;
+    if (const int rc = mdb_cursor_open(handle(), tree, &opened); rc != 0) return environment_->error(rc, "cursor");
+    const std::unique_ptr<MDB_cursor, Close> cursor(opened);
+    MDB_val key{}, stored{};
+    const int rc = mdb_cursor_get(opened, &key, &stored, MDB_LAST);
+    if (rc != 0 && rc != MDB_NOTFOUND) return environment_->error(rc, "read");
+    return rc == 0 ? base::Bytes(as_view(key)) : base::Bytes();
+  };
+  while (true) {
+    ETCDPP_ASSIGN(const base::Bytes tree_key, last_key_of(environment_->small_tree()));
+    if (tree_key.empty()) break;
+    ETCDPP_TRY(forget_small(tree_key));
+    MDB_val wanted = as_val(tree_key);
+    if (const int rc = mdb_del(handle(), environment_->small_tree(), &wanted, nullptr); rc != 0) return environment_->error(rc, "deletion");
+  }
+  MDB_val state_sum = as_val(own_key::kStateSum);
+  if (const int rc = mdb_del(handle(), environment_->own_tree(), &state_sum, nullptr); rc != 0 && rc != MDB_NOTFOUND) return environment_->error(rc, "deletion");
+  return last_key_of(environment_->key_tree());
+}
+
 base::Result<> WriteTransaction::put_own(base::BytesView name, std::uint64_t number) {
   const EngineCall call(environment_->path());
   const base::Bytes stored_number = encode_own_row(name, number);

@@ -32,6 +32,8 @@ class WriteTransaction {
   void prefetch_row(base::BytesView row_key) { before_->key.prefetch(row_key); }
   base::Result<> put(Bucket bucket, base::BytesView key, base::BytesView value);
   base::Result<> erase(Bucket bucket, base::BytesView key);
+  /// Erases all buckets but `key`, and the state sum. Returns the highest key of the tree `key`, or "" if it is empty.
+  base::Result<base::Bytes> keep_only_key_rows();
   base::Result<> put_own(base::BytesView name, std::uint64_t number);
   base::Result<std::uint64_t> get_own(base::BytesView name);
 

@@ -52,7 +52,7 @@ base::Result<std::unique_ptr<MemberDirectory>> MemberDirectory::create(const Opt
     database.clock = &options.clock;
     database.cluster_id = options.member.cluster_id;
     database.member_id = options.member.id;
-    ETCDPP_ASSIGN(out->database_, new_own_database(database));
+    ETCDPP_ASSIGN(out->database_, new_own_database(database, options.file_to_adopt));
   }
   return out;
 }

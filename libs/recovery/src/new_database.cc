@@ -50,8 +50,8 @@ class EtcdDatabase final : public NewDatabase {
 
 }  // namespace
 
-base::Result<std::unique_ptr<NewDatabase>> new_own_database(const backend::Options& options) {
-  ETCDPP_ASSIGN(auto fresh, backend::FreshDatabase::create(options));
+base::Result<std::unique_ptr<NewDatabase>> new_own_database(const backend::Options& options, const std::string& file_to_adopt) {
+  ETCDPP_ASSIGN(auto fresh, backend::FreshDatabase::adopt(options, file_to_adopt));
   return std::make_unique<OwnDatabase>(std::move(fresh));
 }
 

@@ -21,7 +21,7 @@ class NewDatabase {
 };
 
 /// A database of etcdpp, `member/etcdpp/data.lmdb`.
-base::Result<std::unique_ptr<NewDatabase>> new_own_database(const backend::Options& options);
+base::Result<std::unique_ptr<NewDatabase>> new_own_database(const backend::Options& options, const std::string& file_to_adopt = "");
 /// A database of etcd, `member/snap/db`.
 base::Result<std::unique_ptr<NewDatabase>> new_etcd_database(base::Env& env, const std::string& data_dir);
 

@@ -153,7 +153,8 @@ base::Result<Restored> restore(const RestoreOptions& options, const Progress& pr
                                                                .member = restored.member,
                                                                .format = options.format,
                                                                .source = options.snapshot,
-                                                               .scratch = options.scratch}));
+                                                               .scratch = options.scratch,
+                                                               .file_to_adopt = options.rows.file}));
   restored.removed_leftovers = directory->removed_leftovers();
 
   HashCheck hash(snapshot.get(), options);

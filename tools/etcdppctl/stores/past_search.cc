@@ -148,6 +148,12 @@ base::Result<PastReport> find_past_state(PastSources& sources, const PastWish& w
       error.context += ". From the archive alone, " + fetched.shortfall->context;
     return error;
   }
+  // The working database can become that of the new member, so it must outlive `work`.
+  if (!rows.file.empty()) {
+    const std::string kept = scratch + "/replayed.lmdb";
+    ETCDPP_TRY(base::posix_env().rename(rows.file, kept));
+    rows.file = kept;
+  }
   name_objects(*found, sources);
   if (sources.timeline != nullptr) {
     found->timeline = archive::id_of(sources.timeline->timeline);

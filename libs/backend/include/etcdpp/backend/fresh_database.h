@@ -1,6 +1,8 @@
 #pragma once
 
 #include <memory>
+#include <optional>
+#include <string>
 
 #include <etcdpp/backend/backend.h>
 #include <etcdpp/backend/bucket.h>
@@ -28,6 +30,13 @@ class WriteTransaction;
 class FreshDatabase {
  public:
   static base::Result<std::unique_ptr<FreshDatabase>> create(const Options& options);
+  /// Like create(), but saves copying the bucket `key`: it moves the database `file` into place, and empties its other
+  /// buckets. add() then skips the rows of `key` up to the file's last one. The caller adds them all the same, because
+  /// this falls back to create() if `file` is empty or cannot be moved.
+  ///
+  /// Nobody else may write to the file any more. A read transaction on its last commit stays valid, because all changes
+  /// go into one further commit.
+  static base::Result<std::unique_ptr<FreshDatabase>> adopt(const Options& options, const std::string& file);
   FreshDatabase(const FreshDatabase&) = delete;
   FreshDatabase& operator=(const FreshDatabase&) = delete;
   ~FreshDatabase();
@@ -52,6 +61,7 @@ class FreshDatabase {
   std::unique_ptr<WriteTransaction> transaction_;
   std::uint64_t slice_begin_ = 0;
   std::size_t slice_ = 0;
+  std::optional<base::Bytes> last_adopted_key_;
   bool finished_ = false;
 };
 

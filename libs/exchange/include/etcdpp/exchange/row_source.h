@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <string>
 
 #include <etcdpp/exchange/row_check.h>
 
@@ -13,6 +14,8 @@ struct RowSource {
   std::function<base::Result<>(const RowSink& sink)> read{};
   /// About the size of their keys and values.
   std::uint64_t bytes = 0;
+  /// A database file with exactly these rows, or "". The reader may take it away (backend::FreshDatabase::adopt).
+  std::string file{};
 };
 
 }  // namespace etcdpp::exchange

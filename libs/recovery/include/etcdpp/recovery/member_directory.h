@@ -54,6 +54,8 @@ class MemberDirectory {
     std::string source{};
     /// A directory of the caller, which may be in `data_dir`.
     std::string scratch{};
+    /// A database that already has the rows of the bucket `key`, or "". See backend::FreshDatabase::adopt().
+    std::string file_to_adopt{};
   };
   static base::Result<std::unique_ptr<MemberDirectory>> create(const Options& options);
   ~MemberDirectory();

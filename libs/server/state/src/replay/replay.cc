@@ -4,6 +4,7 @@
 
 #include <etcdpp/backend/fresh_database.h>
 #include <etcdpp/backend/resident_pages.h>
+#include <etcdpp/backend/working_database.h>
 #include <etcdpp/bolt/file_writer.h>
 #include <etcdpp/exchange/export.h>
 #include <etcdpp/exchange/import.h>
@@ -41,13 +42,22 @@ class Replay::State {
   base::Result<> open() {
     const AppliedStateOptions state{.config = config_, .env = options_.env, .clock = options_.clock, .logger = base::null_logger(), .cluster_id = kReplayId, .member_id = kReplayId,
                                     .views = views_, .lessor = lessor_, .observer = options_.observer};
-    if (!options_.database.empty()) {
+    if (options_.database.empty()) {
+      ETCDPP_ASSIGN(applied_, AppliedState::open(state));
+    } else {
       ETCDPP_ASSIGN(const auto import, exchange::Import::open(options_.env, options_.database));
-      ETCDPP_ASSIGN(const auto fresh, backend::FreshDatabase::create(database_options(state)));
-      ETCDPP_TRY(import->copy_to(*fresh));
+      ETCDPP_ASSIGN(auto fresh, backend::FreshDatabase::create(database_options(state)));
+      // The index is built on the way, so the new file need not be read again.
+      mvcc::Restoration keys = begin_restoration(state);
+      const auto add = [&](backend::Bucket bucket, base::BytesView key, base::BytesView value) -> base::Result<> {
+        if (bucket == backend::Bucket::kKey) ETCDPP_TRY(keys.add(key, value));
+        return fresh->add(bucket, key, value);
+      };
+      ETCDPP_TRY(import->copy_to(add));
       ETCDPP_TRY(fresh->finish());
+      fresh.reset();  // releases the lock of the directory
+      ETCDPP_ASSIGN(applied_, AppliedState::open_just_written(state, std::move(keys)));
     }
-    ETCDPP_ASSIGN(applied_, AppliedState::open(state));
     lessor_.use(applied_->lessor);
     applied_->backend->commit_loop().set_listener({.on_commit = {}, .on_space = [this](bool has_space) { disk_full_ = !has_space; }});
     applied_->store.publish(applied_->opened_index());
@@ -103,7 +113,8 @@ class Replay::State {
         }));
       return {};
     };
-    return exchange::RowSource{read, applied_->backend->sizes().live};
+    const auto working = applied_->backend->database();
+    return exchange::RowSource{read, applied_->backend->sizes().live, backend::is_worth_adopting(*working) ? working->path() : ""};
   }
 
   base::Result<> save(const std::string& path) {
@@ -137,10 +148,12 @@ class Replay::State {
 
   base::Result<> commit() {
     while (true) {
+      ETCDPP_TRY(backend::disable_fsync(*applied_->backend->database()));
       ETCDPP_ASSIGN(const bool did, applied_->backend->commit_loop().step());
       // A member would wait for space, and keep its buffers.
       if (disk_full_) return base::Error(backend::Errc::kNoSpace, options_.directory);
       if (!did) return {};
+      backend::start_writeback(*applied_->backend->database());
       backend::release_resident_pages(*applied_->backend->database());
     }
   }

@@ -50,6 +50,7 @@ class Replay {
   /// Writes the present state into a new file, as `snapshot save` does.
   base::Result<> save(const std::string& path);
   /// The same rows without a file. They can still be read when the replay and its directory are gone.
+  /// RowSource::file may be taken only once the replay is destroyed, and only if nothing was applied meanwhile.
   base::Result<exchange::RowSource> rows();
 
  private:
