@@ -10,13 +10,13 @@ namespace {
 std::string message_of(Errc code) {
   switch (code) {
     case Errc::kBadName:
-      return "a name cannot be used";
+      return "invalid name";
     case Errc::kBadSettings:
       return "the settings for S3 cannot be used";
     case Errc::kNotFound:
       return "there is no such object";
     case Errc::kRefused:
-      return "the server has refused";
+      return "the server refused the request";
     case Errc::kUnavailable:
     case Errc::kOutage:
       return "the server is not available";

@@ -110,7 +110,7 @@ base::Result<std::string> make_age_header(base::BytesView file_key, const std::v
   header += kMacMark;
   ETCDPP_ASSIGN(const base::Bytes mac, header_mac(file_key, header));
   header += ' ' + unpadded_base64(mac) + '\n';
-  if (header.size() > kLargestAgeHeader) return base::Error(Errc::kBadKey, "there are too many recipients");
+  if (header.size() > kMaxAgeHeaderBytes) return base::Error(Errc::kBadKey, "there are too many recipients");
   return header;
 }
 

@@ -20,7 +20,7 @@ namespace etcdpp::packing {
 
 inline constexpr std::size_t kFileKeySize = 16;
 /// This is enough for 10,000 recipients.
-inline constexpr std::size_t kLargestAgeHeader = 1u << 20;
+inline constexpr std::size_t kMaxAgeHeaderBytes = 1u << 20;
 
 base::Result<std::string> make_age_header(base::BytesView file_key, const std::vector<Recipient>& recipients);
 

@@ -66,15 +66,15 @@ class Decrypter final : public ChunkSink {
     if (!key_.empty()) return ChunkSink::write(bytes);
     head_ += bytes;
     const base::BytesView head = head_;
-    const auto size = age_header_size(head.substr(0, kLargestAgeHeader));
-    if (!size && head.size() >= kLargestAgeHeader) return base::Error(Errc::kDamaged, "the header of age has no end");
+    const auto size = age_header_size(head.substr(0, kMaxAgeHeaderBytes));
+    if (!size && head.size() >= kMaxAgeHeaderBytes) return base::Error(Errc::kDamaged, "the age header is too long");
     if (!size || head.size() < *size + kStreamNonceSize) return {};
     ETCDPP_ASSIGN(const base::Bytes file_key, open_age_header(head.substr(0, *size), identities_));
     ETCDPP_ASSIGN(key_, derive_key(file_key, head.substr(*size, kStreamNonceSize), "payload"));
     return ChunkSink::write(head.substr(*size + kStreamNonceSize));
   }
   base::Result<> finish() override {
-    if (key_.empty()) return base::Error(Errc::kDamaged, "they end within the header of age");
+    if (key_.empty()) return base::Error(Errc::kDamaged, "the age header is truncated");
     return ChunkSink::finish();
   }
 
@@ -82,7 +82,8 @@ class Decrypter final : public ChunkSink {
   base::Result<> pass_on(ChunkNonce nonce, base::BytesView chunk) override {
     // Only an empty stream may end with an empty chunk.
     if (!unseal(key_, nonce, chunk, plain_) || (plain_.empty() && nonce.number != 0))
-      return base::Error(Errc::kDamaged, "chunk " + std::to_string(nonce.number + 1) + " of age fails its check" +
+      return base::Error(Errc::kDamaged, "chunk " + std::to_string(nonce.number + 1) +
+                                             " of the age stream fails authentication" +
                                              (nonce.last ? ", or the end is missing" : ""));
     ETCDPP_TRY(next_.write(plain_));
     return nonce.last ? next_.finish() : base::Result<>();

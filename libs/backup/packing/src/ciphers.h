@@ -18,7 +18,7 @@ base::Result<base::Bytes> secret_random(std::size_t size);
 base::Result<base::Bytes> hmac_sha256(base::BytesView key, base::BytesView text);
 /// The first kKeySize bytes of HKDF-SHA-256 (RFC 5869).
 base::Result<base::Bytes> derive_key(base::BytesView secret, base::BytesView salt, base::BytesView label);
-/// Its time does not depend on the bytes.
+/// Compares in constant time.
 bool are_equal_secrets(base::BytesView a, base::BytesView b);
 
 base::Result<base::Bytes> public_key_of(base::BytesView secret_key);

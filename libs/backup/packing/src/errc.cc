@@ -14,7 +14,7 @@ std::string message_of(Errc code) {
     case Errc::kNoIdentity:
       return "the data are encrypted";
     case Errc::kDamaged:
-      return "the data were changed or cut";
+      return "the data are corrupt or truncated";
     case Errc::kLibrary:
       return "a library has failed";
   }

@@ -47,7 +47,7 @@ class OptionalLayer final : public Sink {
   base::Result<> write(base::BytesView bytes) override {
     if (chosen_ != nullptr) return chosen_->write(bytes);
     beginning_ += bytes;
-    return beginning_.size() < kTellingBytes ? base::Result<>() : decide();
+    return beginning_.size() < kMagicBytes ? base::Result<>() : decide();
   }
   base::Result<> finish() override {
     if (chosen_ == nullptr) ETCDPP_TRY(decide());

@@ -11,8 +11,8 @@
 namespace etcdpp::packing {
 
 base::Result<std::string> read_small_file(const std::string& path) {
-  constexpr std::size_t kLargest = 1u << 20;
-  if (base::is_pipe(path)) return base::read_key_pipe(path, kLargest);
+  constexpr std::size_t kMaxBytes = 1u << 20;
+  if (base::is_pipe(path)) return base::read_key_pipe(path, kMaxBytes);
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "re"), std::fclose);
   if (!file) return base::errno_error(errno, path);
   std::string text;
@@ -20,7 +20,7 @@ base::Result<std::string> read_small_file(const std::string& path) {
   while (std::feof(file.get()) == 0) {
     text.append(piece.data(), std::fread(piece.data(), 1, piece.size(), file.get()));
     if (std::ferror(file.get()) != 0) return base::errno_error(errno, path);
-    if (text.size() > kLargest) return base::errno_error(EFBIG, path);
+    if (text.size() > kMaxBytes) return base::errno_error(EFBIG, path);
   }
   return text;
 }

@@ -79,7 +79,7 @@ class Decompressor final : public Sink {
 
 base::Result<std::unique_ptr<Sink>> compress_into(Sink& next) {
   Compression context(ZSTD_createCCtx(), ZSTD_freeCCtx);
-  if (!context) return base::Error(Errc::kLibrary, "zstd has got no memory");
+  if (!context) return base::Error(Errc::kLibrary, "zstd is out of memory");
   ZSTD_CCtx_setParameter(context.get(), ZSTD_c_compressionLevel, kZstdLevel);
   ZSTD_CCtx_setParameter(context.get(), ZSTD_c_checksumFlag, 1);
   return std::unique_ptr<Sink>(std::make_unique<Compressor>(std::move(context), next));
@@ -87,7 +87,7 @@ base::Result<std::unique_ptr<Sink>> compress_into(Sink& next) {
 
 base::Result<std::unique_ptr<Sink>> decompress_into(Sink& next) {
   Decompression context(ZSTD_createDCtx(), ZSTD_freeDCtx);
-  if (!context) return base::Error(Errc::kLibrary, "zstd has got no memory");
+  if (!context) return base::Error(Errc::kLibrary, "zstd is out of memory");
   return std::unique_ptr<Sink>(std::make_unique<Decompressor>(std::move(context), next));
 }
 

@@ -14,10 +14,10 @@
 namespace etcdpp::objects {
 namespace {
 
-constexpr std::size_t kLongestReason = 400;
+constexpr std::size_t kMaxReasonBytes = 400;
 
 /// The first five mean that the request was damaged or delayed on its way. The others may also come with status 200.
-constexpr std::array<std::string_view, 10> kPassingCodes{
+constexpr std::array<std::string_view, 10> kTransientCodes{
     "BadDigest",     "XAmzContentSHA256Mismatch", "IncompleteBody",     "RequestTimeout", "IDPCommunicationError",
     "InternalError", "OperationAborted",          "ServiceUnavailable", "SlowDown",       "Throttling"};
 
@@ -25,7 +25,7 @@ Errc kind_of_refusal(unsigned status, const std::string& code) {
   if (code == "NoSuchKey" || code == "NoSuchVersion" || code == "NoSuchUpload") return Errc::kNotFound;
   if (status == 412) return Errc::kChanged;
   if (status == 408 || status == 429 || (status >= 500 && status != 501)) return Errc::kUnavailable;
-  return std::ranges::find(kPassingCodes, code) != kPassingCodes.end() ? Errc::kUnavailable : Errc::kRefused;
+  return std::ranges::find(kTransientCodes, code) != kTransientCodes.end() ? Errc::kUnavailable : Errc::kRefused;
 }
 
 std::string advice_on(const std::string& code) {
@@ -44,7 +44,7 @@ std::string without_secrets(std::string text, const std::vector<std::string>& se
   for (const std::string& secret : secrets) {
     if (secret.empty()) continue;
     for (const std::string& form : {secret, uri_encoded(secret)})
-      for (std::size_t at = 0; (at = text.find(form, at)) < kLongestReason; at += kHidden.size())
+      for (std::size_t at = 0; (at = text.find(form, at)) < kMaxReasonBytes; at += kHidden.size())
         text.replace(at, form.size(), kHidden);
   }
   return text;
@@ -56,7 +56,7 @@ base::Error error_of_answer(unsigned status, const XmlElement& document, const s
   // STS has one more element around it. Other fields are not shown, because they repeat the request with its token.
   const XmlElement& error = document.name == "ErrorResponse" ? document["Error"] : document;
   const std::string& code = error["Code"].text;
-  std::string reason = without_secrets(code + ": " + error["Message"].text, secrets).substr(0, kLongestReason);
+  std::string reason = without_secrets(code + ": " + error["Message"].text, secrets).substr(0, kMaxReasonBytes);
   if (reason.ends_with('.')) reason.pop_back();
   const std::string said = code.empty() ? "" : ", " + base::printable(reason) + advice_on(code);
   return {kind_of_refusal(status, code), "status " + std::to_string(status) + said};

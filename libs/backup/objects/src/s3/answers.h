@@ -14,9 +14,9 @@
 
 namespace etcdpp::objects {
 
-/// What the answers of S3 and STS mean. These functions are pure, and any bytes may be in an answer.
+/// Pure functions that interpret the responses of S3 and STS. They accept any input.
 
-/// The error for an answer that is no success. Its code is kUnavailable if another attempt may succeed. Its context
+/// The error for an unsuccessful response. Its code is kUnavailable if another attempt may succeed. Its context
 /// has the status, the server's reason without `secrets`, and advice.
 base::Error error_of_answer(unsigned status, const XmlElement& document, const std::vector<std::string>& secrets);
 

@@ -59,7 +59,7 @@ class Download {
     position_.reset();
     ETCDPP_TRY(client_.attempt(request));
     if (done_ < size_)
-      return base::Error(Errc::kUnavailable, "it sends only a part of " + client_.address(request.key));
+      return base::Error(Errc::kUnavailable, "the server sent only a part of " + client_.address(request.key));
     return {};
   }
 
@@ -72,7 +72,7 @@ class Download {
     // A server may ignore the range, and send everything again.
     position_ = head.status == 206 ? done_ : 0;
     if (head.status == 206 && !head.header("content-range").starts_with("bytes " + std::to_string(done_) + '-'))
-      return base::Error(Errc::kUnavailable, "the answer has another part of the object than the request");
+      return base::Error(Errc::kUnavailable, "the response has the wrong byte range");
     return {};
   }
 
@@ -159,7 +159,7 @@ class BucketStore final : public Store {
       ETCDPP_ASSIGN(const Answer answer, list_page(prefix, position));
       const auto page = read_list_page(answer.document);
       if (!page || (!position.empty() && page->next == position))
-        return base::Error(Errc::kRefused, "its list of " + address(prefix) + " is malformed");
+        return base::Error(Errc::kRefused, "the listing of " + address(prefix) + " is malformed");
       for (const ListedObject& listed : page->objects)
         if (listed.object.name.starts_with(prefix_ + prefix)) ETCDPP_TRY(visit(listed));
       if (page->next.empty()) return {};

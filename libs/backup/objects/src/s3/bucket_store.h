@@ -10,7 +10,7 @@
 
 namespace etcdpp::objects {
 
-/// A store below a prefix of a bucket. It needs the rights s3:PutObject, s3:AbortMultipartUpload, s3:GetObject,
+/// A store below a prefix of a bucket. It needs the permissions s3:PutObject, s3:AbortMultipartUpload, s3:GetObject,
 /// s3:ListBucket and s3:DeleteObject, each only for the call that uses it.
 std::unique_ptr<Store> open_bucket(Location location, Settings settings, std::unique_ptr<Http> http,
                                    const StoreOptions& options);

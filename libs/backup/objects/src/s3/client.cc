@@ -12,7 +12,7 @@ namespace etcdpp::objects {
 namespace {
 
 constexpr base::Duration kFirstPause = std::chrono::milliseconds(100);
-constexpr base::Duration kLongestPause = std::chrono::seconds(20);
+constexpr base::Duration kMaxPause = std::chrono::seconds(20);
 constexpr base::Duration kOutagePause = std::chrono::seconds(2);
 
 std::string region_named_by(const Answer& answer) {
@@ -105,7 +105,7 @@ base::Result<Answer> BucketClient::send_corrected(const Request& request, Creden
       if (request.document.empty() || answer.document.name == request.document ||
           !answer.document[request.field].text.empty())
         return answer;
-      return base::Error(Errc::kUnavailable, "the answer is incomplete, or not one of S3");
+      return base::Error(Errc::kUnavailable, "the response is incomplete, or not from an S3 server");
     }
     if (const std::string region = region_named_by(answer);
         is_region(region) && region != settings_.region && !std::exchange(moved, true)) {
@@ -154,7 +154,7 @@ base::Result<> BucketClient::pause_after(const base::Error& error, unsigned fail
   if (failures >= settings_.attempts)
     return base::Error(error.code,
                        error.context + (failures > 1 ? " (" + std::to_string(failures) + " attempts)" : ""));
-  return back_off(std::min<base::Duration>(kFirstPause * (1 << std::min(failures - 1, 16u)), kLongestPause), error);
+  return back_off(std::min<base::Duration>(kFirstPause * (1 << std::min(failures - 1, 16u)), kMaxPause), error);
 }
 
 base::Result<> BucketClient::pause_in_outage(const base::Error& error) {

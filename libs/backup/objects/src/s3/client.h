@@ -27,12 +27,12 @@ struct Request {
   Query query{};
   Headers headers{};
   net::SharedPiece body = base::SharedBytes();
-  /// If it is not empty, only a document with this element is a success. S3 may fail after it has sent status 200.
+  /// If set, the response must have this XML root element, because S3 can fail after sending status 200.
   std::string_view document{};
-  /// A document of another name is a success too, if it has this field. Not every server uses AWS's names.
+  /// A different root element is accepted if it has this child. Not every server uses AWS's names.
   std::string_view field{};
   Receiver receiver{};
-  /// It takes the place of StoreOptions::cancelled.
+  /// If set, it overrides StoreOptions::cancelled.
   std::function<bool()> cancelled{};
 };
 
@@ -41,7 +41,7 @@ struct Answer {
   XmlElement document;
 };
 
-/// Signs the requests to one bucket, and repeats them. Its errors name the request, the server and its reason.
+/// Signs the requests to one bucket, and retries them. Its errors name the request, the server and its reason.
 class BucketClient {
  public:
   BucketClient(std::string bucket, Settings settings, std::unique_ptr<Http> http, StoreOptions options);
@@ -53,13 +53,13 @@ class BucketClient {
   /// The headers for a request that creates an object.
   const Headers& encryption() const { return settings_.encryption; }
 
-  /// Makes attempts until one succeeds, fails for good, or is the last that the settings allow.
+  /// Makes attempts until one succeeds, fails permanently, or is the last that the settings allow.
   base::Result<Answer> call(const Request& request);
 
   /// One attempt. If the server names another region, or refuses credentials that have been renewed meanwhile, the
   /// request is corrected within this attempt.
   base::Result<Answer> attempt(const Request& request);
-  /// Waits before the next attempt, if there is to be one after so many failures. Otherwise it returns the error.
+  /// Sleeps before the next retry. Returns the error instead if it is permanent or the retries are used up.
   base::Result<> pause_after(const base::Error& error, unsigned failures);
   /// Call this when the retries are used up and the whole store seems unavailable. Waits before the next attempt if
   /// StoreOptions::outage_timeout allows one, and fails otherwise.

@@ -37,7 +37,7 @@ struct CredentialProcess {
 struct ContainerAgent {
   Endpoint server;
   std::string target;
-  /// The file wins.
+  /// The authorization token is read from `token_file` if that is set.
   std::string token_file;
   std::string token;
   friend bool operator==(const ContainerAgent&, const ContainerAgent&) = default;

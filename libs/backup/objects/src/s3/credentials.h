@@ -13,8 +13,8 @@
 
 namespace etcdpp::objects {
 
-/// Provides the credentials for each request. AWS's files are read each time, so whoever renews them needs to tell
-/// nobody. Temporary credentials are renewed five minutes before they expire. If that fails, they serve to their end.
+/// Provides the credentials for each request. AWS's files are read each time, so rotating keys needs no restart.
+/// Temporary credentials are renewed five minutes before they expire. If that fails, they are used until they expire.
 ///
 /// Ownership: the arguments must outlive it. Errors: those of errc.h.
 class CredentialSource {
@@ -24,7 +24,7 @@ class CredentialSource {
 
   base::Result<CredentialPlan> plan() const { return plan_credentials(options_.variable, rules_); }
   base::Result<Credentials> get(std::int64_t wall_milliseconds);
-  /// The server has refused them, so the next call fetches new ones.
+  /// Drops the cached credentials, so that the next get() fetches new ones.
   void forget() { cached_.reset(); }
   /// Starts with the credentials that `other` has fetched.
   void copy_cache(const CredentialSource& other) { cached_ = other.cached_; }

@@ -13,7 +13,7 @@
 namespace etcdpp::objects {
 namespace {
 
-constexpr std::size_t kLargestAnswer = 8u << 20;
+constexpr std::size_t kMaxResponseBytes = 8u << 20;
 constexpr net::ClientTimeouts kBucketTimeouts{
     .connect = std::chrono::seconds(10), .read = std::chrono::seconds(30), .write = std::chrono::seconds(30)};
 
@@ -36,8 +36,8 @@ class Reception final : public net::HttpClientHandler {
     if (result) return;
     if (receiver_ && response_.succeeded()) {
       if (const auto taken = receiver_(response_, bytes); !taken) result.emplace(taken.error());
-    } else if (response_.body.size() + bytes.size() > kLargestAnswer) {
-      result.emplace(base::Error(Errc::kUnavailable, "the answer is too long"));
+    } else if (response_.body.size() + bytes.size() > kMaxResponseBytes) {
+      result.emplace(base::Error(Errc::kUnavailable, "the response is too long"));
     } else {
       response_.body += bytes;
     }

@@ -37,10 +37,10 @@ struct HttpCall {
   std::string target;
   Headers headers;
   net::SharedPiece body;
-  /// Without one, the body is collected, up to 8 MiB.
+  /// If there is no receiver, Response::body collects the body, up to 8 MiB.
   Receiver receiver;
   std::function<bool()> cancelled;
-  /// Only https goes through it.
+  /// The proxy is used only for https.
   std::optional<Proxy> proxy{};
 };
 
@@ -55,7 +55,7 @@ class Http {
 /// `ca_bundle` is as in Settings.
 std::unique_ptr<Http> make_http(const std::string& ca_bundle);
 
-/// The time between two questions whether a call is cancelled.
+/// How often a waiting call checks for cancellation.
 inline constexpr base::Duration kCancelCheck = std::chrono::milliseconds(50);
 
 }  // namespace etcdpp::objects

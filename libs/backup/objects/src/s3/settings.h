@@ -16,15 +16,15 @@ namespace etcdpp::objects {
 /// How a bucket is reached (docs/reference/s3.md). Credentials are not here, because they may change at any time.
 struct Settings {
   std::string region = "us-east-1";
-  /// If they are empty, AWS itself is meant.
+  /// Custom endpoints. If they are empty, those of AWS are used.
   std::optional<Endpoint> s3{};
   std::optional<Endpoint> sts{};
   AddressStyle style = AddressStyle::kAuto;
-  /// If it is empty, the system's authorities are trusted.
+  /// If it is empty, the system's CAs are trusted.
   std::string ca_bundle{};
-  /// With the pauses between them, these take about ten seconds.
+  /// The max attempts for a request. Eight take about ten seconds, including the backoff.
   unsigned attempts = 8;
-  /// These matter only at AWS itself.
+  /// The variants are ignored for a custom endpoint.
   EndpointVariant s3_variant{};
   EndpointVariant sts_variant{};
   std::optional<Proxy> proxy{};
@@ -33,11 +33,11 @@ struct Settings {
   Headers encryption{};
   /// The rules by which the profile was chosen. The credentials must follow the same ones.
   Rules rules = Rules::kAll;
-  /// One for each setting that is not followed.
+  /// A warning for each ignored setting.
   std::vector<std::string> warnings{};
 };
 
-/// A variable wins over the profile. Errors: kBadSettings.
+/// An environment variable overrides the profile. Errors: kBadSettings.
 base::Result<Settings> read_settings(const Variables& variable);
 
 }  // namespace etcdpp::objects

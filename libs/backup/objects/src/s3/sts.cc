@@ -62,7 +62,7 @@ base::Result<IssuedCredentials> StsClient::call(const std::string& action, const
   const XmlElement& given = document[result]["Credentials"];
   auto keys = checked_keys({given["AccessKeyId"].text, given["SecretAccessKey"].text, given["SessionToken"].text}, "");
   const auto expiry = base::parse_rfc3339(given["Expiration"].text);
-  if (!keys || !expiry) return at_sts({Errc::kUnavailable, "the answer has no credentials"});
+  if (!keys || !expiry) return at_sts({Errc::kUnavailable, "the response has no credentials"});
   return IssuedCredentials{*std::move(keys), expiry};
 }
 

@@ -7,7 +7,7 @@
 
 namespace etcdpp::objects {
 
-/// These pure functions take the values of settings apart.
+/// These pure functions parse the values of settings.
 
 /// Changes only ASCII letters.
 std::string lower_case(std::string_view text);

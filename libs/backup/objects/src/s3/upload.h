@@ -35,9 +35,9 @@ class Upload final : public packing::Sink {
   const std::string key_;
   base::SharedBytes part_{kPartSize};
   std::size_t filled_ = 0;
-  /// The server's name of the multipart upload, while that is unfinished.
+  /// The id of the multipart upload, while that is unfinished.
   std::string upload_id_;
-  /// A random text among the object's metadata, by which it can be recognized.
+  /// A random token in the object's metadata. It shows that the upload completed if the response was lost.
   std::string mark_;
   std::vector<std::string> etags_;
 };

@@ -11,7 +11,7 @@
 namespace etcdpp::objects {
 namespace {
 
-constexpr std::size_t kDeepestXml = 16;
+constexpr std::size_t kMaxXmlDepth = 16;
 constexpr std::size_t kMaxElements = 100'000;
 
 /// Expat may call a handler even after it was told to stop.
@@ -19,7 +19,7 @@ struct TreeBuilder {
   static TreeBuilder& of(void* data) { return *static_cast<TreeBuilder*>(data); }
 
   void begin(const char* name) {
-    if (open.size() > kDeepestXml || ++elements > kMaxElements) return refuse();
+    if (open.size() > kMaxXmlDepth || ++elements > kMaxElements) return refuse();
     open.push_back({.name = name});
   }
   void end() {

@@ -7,7 +7,7 @@
 
 namespace etcdpp::objects {
 
-/// An element of an answer. S3 and STS need no attributes.
+/// An XML element of a response. S3 and STS need no attributes.
 struct XmlElement {
   std::string name{};
   std::string text{};
@@ -21,7 +21,7 @@ struct XmlElement {
 /// elements, or has more than 100,000 of them.
 std::optional<XmlElement> parse_xml(std::string_view document);
 
-/// Text as the content of an element.
+/// Escapes text for use as the content of an element.
 std::string xml_escaped(std::string_view text);
 
 }  // namespace etcdpp::objects

@@ -4,14 +4,14 @@
 
 namespace etcdpp::objects {
 
-/// Why a store has failed. The context names the bucket, the object and the server's reason, and never a secret.
-/// A directory also fails with the errors of the system.
+/// The errors of a Store. The context names the bucket, the object and the server's reason, and never a secret.
+/// A directory store also returns system errors.
 enum class Errc {
   kBadName = 1,  // the address of a bucket or the name of an object is malformed
-  kBadSettings,  // the variables or files of AWS cannot be used, or have no credentials
+  kBadSettings,  // the AWS configuration is invalid or has no credentials
   kNotFound,     // there is no such object
-  kRefused,      // the server has refused, and would do so again
-  kUnavailable,  // the server was away or has failed, in every attempt
+  kRefused,      // the server refused the request, and a retry would not help
+  kUnavailable,  // the server was unreachable or failed in every attempt
   kChanged,      // the object was replaced while it was read
   kCancelled,    // StoreOptions::cancelled has returned true
   kOutage,       // the whole store was unavailable for longer than StoreOptions::outage_timeout

@@ -26,32 +26,32 @@ struct Object {
   friend bool operator==(const Object& a, const Object& b) { return a.name == b.name && a.size == b.size; }
 };
 
-/// A place for backups: a directory, or a prefix in a bucket of S3. It has objects, which are written as a whole.
+/// An object store for backups: a local directory, or a prefix in an S3 bucket. Objects are written atomically.
 ///
-/// The name of an object consists of parts with "/" between them. No part is empty, "." or "..", so that no name leads
-/// out of the store. A name should not be the folder of another one, nor end with ".part".
+/// An object name is a relative path. No component may be empty, "." or "..", so a name cannot escape from the store.
+/// A name should not be the parent directory of another name, and should not end with ".part".
 ///
-/// Threads: one at a time. Every call blocks; a bucket repeats what has failed, with growing pauses.
-/// Memory: 8 MiB for each object that is being written, and as much for one answer. Errors: those of errc.h.
+/// Threads: one at a time; see clone(). Every call blocks. S3 requests are retried with exponential backoff.
+/// Memory: 8 MiB for each upload, and up to 8 MiB for a response. Errors: see errc.h.
 class Store {
  public:
-  /// Gets the bytes that are done, and the size of the object, which is 0 if a server does not tell it.
+  /// Receives the number of bytes downloaded so far, and the object size, which is 0 if it is unknown.
   using Progress = std::function<void(std::uint64_t done, std::uint64_t size)>;
   using Visit = std::function<base::Result<>(const Object&)>;
 
   virtual ~Store() = default;
 
-  /// What users call the object: its path, or "s3://BUCKET/PREFIX/NAME".
+  /// The location of an object, for messages: its path, or "s3://BUCKET/PREFIX/NAME".
   virtual std::string address(const std::string& name) const = 0;
 
-  /// Begins an object. It appears, whole and durable, in finish(), and replaces one of that name. If the sink is
-  /// destroyed earlier, the store stays as it was. The store must outlive the sink.
+  /// Starts an upload. The object becomes visible and durable when the sink's finish() succeeds, and replaces any of
+  /// the same name. Destroying the sink earlier leaves the store unchanged. The store must outlive the sink.
   virtual base::Result<std::unique_ptr<packing::Sink>> put(const std::string& name) = 0;
-  /// Writes the object into the sink, and finishes that. All bytes come from one version of the object.
+  /// Downloads the object into the sink, and calls finish(). All bytes come from one version of the object.
   virtual base::Result<> get(const std::string& name, packing::Sink& into, const Progress& progress) = 0;
   /// Visits the objects whose names begin with `prefix`, in the order of their names. `visit` may use the store.
   virtual base::Result<> list(const std::string& prefix, const Visit& visit) = 0;
-  /// It succeeds if there is no such object.
+  /// Deletes an object. A missing object is not an error.
   virtual base::Result<> remove(const std::string& name) = 0;
 
   /// Returns a handle to the same store for another thread, with its own connection and StoreOptions::cancelled. It
@@ -59,19 +59,19 @@ class Store {
   virtual std::unique_ptr<Store> clone(std::function<bool()> cancelled) const = 0;
 };
 
-/// The value of a variable of the environment, or "".
+/// The value of an environment variable, or "".
 std::string environment_variable(const std::string& name);
 /// Writes a line to standard error.
 void print_warning(const std::string& text);
 
 struct StoreOptions {
-  /// The disk of a directory.
+  /// The file system of a directory store.
   base::Env* env = &base::posix_env();
-  /// The settings of a bucket (docs/reference/s3.md).
+  /// Looks up the environment variables that configure S3 (docs/reference/s3.md).
   std::function<std::string(const std::string& name)> variable = environment_variable;
-  /// Each call asks this for every MiB of a file, and at least ten times per second while it waits for a server.
+  /// Aborts the running call if it returns true. It is polled for every MiB, and at least every 100 ms during a wait.
   std::function<bool()> cancelled = [] { return false; };
-  /// Is told when the store works, but not as a setting asks. The text has no secret.
+  /// Receives warnings, for example about an ignored setting. They contain no secrets.
   std::function<void(const std::string& text)> warn = print_warning;
 
   // The remaining options are for restores, and matter only to get() and list() of a bucket.

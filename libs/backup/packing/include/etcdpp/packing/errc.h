@@ -8,7 +8,7 @@ namespace etcdpp::packing {
 enum class Errc {
   kBadKey = 1,  // a recipient or an identity is malformed
   kNoIdentity,  // the stream is encrypted, and none of the identities opens it
-  kDamaged,     // the stream was changed, or its end is missing
+  kDamaged,     // the stream is corrupt or truncated
   kLibrary,     // OpenSSL or zstd lacks memory or an algorithm
 };
 

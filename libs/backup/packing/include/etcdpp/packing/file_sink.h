@@ -7,7 +7,7 @@
 
 namespace etcdpp::packing {
 
-/// Fills a working file, which need not survive a crash.
+/// Writes a stream to a temporary file, without fsync.
 class FileSink final : public Sink {
  public:
   explicit FileSink(base::File& file) : file_(file) {}
