@@ -24,6 +24,8 @@ std::string region_named_by(const Answer& answer) {
 
 bool may_have_expired(const Answer& answer) {
   const std::string& code = answer.document["Code"].text;
+  // An object in cold storage also gives status 403.
+  if (code == "InvalidObjectState") return false;
   return answer.response.status == 403 || code == "ExpiredToken" || code == "InvalidToken" ||
          code == "InvalidTokenId" || code == "TokenRefreshRequired";
 }
