@@ -1,5 +1,5 @@
 etcdpp_add_library(scrub
-  SOURCES src/bookmark.cc src/device_file.cc src/scrubber.cc
+  SOURCES src/bookmark.cc src/device_file.cc src/scrubber.cc src/verify_database.cc
   DEPS etcdpp::base etcdpp::wal etcdpp::backend)
 
 etcdpp_add_test(scrub_test

@@ -57,9 +57,9 @@ ROOMS = {
 ROOMS["state"] = {"base", "config", "raft", "proto", "wal", "bolt", "backend", "mvcc", "exchange", "lease", "auth", "credentials", "metrics", "query"}
 ROOMS["datadir"] = ROOMS["state"] | {"state", "repair"}
 ROOMS["member"] = ROOMS["datadir"] | {"datadir"}
-ROOMS["peering"] = ROOMS["member"] | {"member", "net", "transport", "member_tls", "archive"}
+ROOMS["peering"] = ROOMS["member"] | {"member", "net", "transport", "member_tls", "archive", "scrub"}
 ROOMS["api"] = ROOMS["peering"] | {"peering", "audit", "credentials"}
-ROOMS["server"] = ROOMS["api"] | {"api", "gateway", "tracing", "scrub"}
+ROOMS["server"] = ROOMS["api"] | {"api", "gateway", "tracing"}
 
 # What a folder must not include, not even through other headers, and why. Tests may.
 OUT_OF_REACH = {

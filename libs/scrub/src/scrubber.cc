@@ -1,6 +1,7 @@
 #include <etcdpp/scrub/scrubber.h>
 
 #include <algorithm>
+#include <exception>
 #include <utility>
 
 #include <etcdpp/backend/errc.h>
@@ -74,7 +75,7 @@ base::Result<> Scrubber::await_next_pass() {
   }
 }
 
-base::Result<> Scrubber::finish_pass() {
+base::Result<> Scrubber::finish_pass() try {
   if (!bookmark_.segment) ETCDPP_TRY(scrub_database());
   ETCDPP_TRY(scrub_log());
   const std::uint64_t found = findings_ - std::exchange(findings_before_pass_, findings_.load());
@@ -86,6 +87,9 @@ base::Result<> Scrubber::finish_pass() {
   ++passes_;
   ports_.logger.info("scrub finished", {{"findings", found}});
   return {};
+} catch (const std::exception& error) {
+  // The standard library throws if memory runs out. That must not end the member.
+  return base::Error(std::make_error_code(std::errc::not_enough_memory), error.what());
 }
 
 template <typename Read>

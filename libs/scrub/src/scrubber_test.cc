@@ -133,6 +133,18 @@ struct Member {
   Parts found;
 };
 
+TEST_CASE("scrub: a lack of memory only delays the pass") {
+  Member member(200);
+  bool thrown = false;
+  member.go_on = [&](const Scrubber::Stats& stats) {
+    if (stats.read_bytes > 0 && !std::exchange(thrown, true)) throw std::bad_alloc();
+    return true;
+  };
+  CHECK(member.scrub().passes == 1);
+  CHECK(thrown);
+  CHECK(member.found.empty());
+}
+
 TEST_CASE("scrub: a device file reads any range, also without O_DIRECT") {
   const Folder folder;
   base::Random random(1);

@@ -8,11 +8,13 @@ etcdpp_add_library(peering
     src/repair_monitor.cc src/donor_search.cc
     src/join/new_id.cc src/running_cluster.cc src/replacements.cc src/rollback_guard.cc src/timelines.cc
     src/restore_guard.cc
+    src/peer_health.cc src/pending_repair.cc src/repair_rules.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::mvcc etcdpp::lease etcdpp::net etcdpp::transport
     etcdpp::metrics etcdpp::state etcdpp::repair etcdpp::datadir etcdpp::member etcdpp::member_tls etcdpp::messages
-  PRIVATE_DEPS etcdpp::archive OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json)
+  PRIVATE_DEPS etcdpp::archive etcdpp::scrub OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json)
 
 etcdpp_add_test(peering_test
   SOURCES
     src/corruption_checks_test.cc src/origin_guard_test.cc src/state_comparison_test.cc src/state_watch_test.cc
+    src/repair_rules_test.cc
   DEPS etcdpp::peering)

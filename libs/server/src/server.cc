@@ -294,7 +294,8 @@ base::Result<> Server::Running::start(Options options) {
   threads_->start();
   if (monitoring_io_) monitoring_io_->start();
   repairs_->start();
-  if (scrub_) ETCDPP_TRY(scrub_->start());
+  if (const auto started = scrub_ ? scrub_->start() : base::Result<>(); !started)
+    logger_.error("failed to start the scrub; raise the limit on threads, and restart the member", {{"error", started.error().message()}});
   maintenance_->defragment_at_start();
   root_reset_.emplace(member_->basics(), member_->cluster(), member_->storage(), io_[0], audit_log_.get(), keyring_->bcrypt_cost());
   for (const auto& listener : monitoring_listeners_) {

@@ -26,7 +26,7 @@ def clean_scrub_withdraws_the_finding():
         cluster.serve("m2", flags={"--scrub-interval": "200ms", "--backend-batch-interval": "1h"})
         member, path = cluster.running["m2"], database(cluster.directory("m2"))
         spoil(path, KEYS[1])
-        cluster.await_line("m2", "runs on until the others can do without it")
+        cluster.await_line("m2", "keeps running until the repair is safe")
         with open(path, "r+b", buffering=0) as file:
             data, at = file.read(4 << 20), -1
             while (at := data.find(b"BALANCE=9000", at + 1)) >= 0:

@@ -91,7 +91,7 @@ def under_a_floor():
         spoil(segment(directory), KEYS[1])
 
         member = members.restart("m3")
-        wait_until("it waits", lambda: "waits for a sound member" in member.log(), detail=member.log)
+        wait_until("it waits", lambda: "waits for a healthy member" in member.log(), detail=member.log)
         check("the files stay meanwhile", not set_aside(directory))
         # This one lacks the last key, so it must not get the vote.
         members.restart("m1")

@@ -1,35 +1,46 @@
 #include <etcdpp/peering/repair_monitor.h>
 
-#include <fmt/format.h>
-
-#include <atomic>
+#include <exception>
 #include <utility>
 
 #include <etcdpp/base/human_bytes.h>
-#include <etcdpp/config/source_address.h>
-#include <etcdpp/datadir/self_repair.h>
+#include <etcdpp/base/storage_fault.h>
+#include <etcdpp/member/loops/log_pace.h>
 #include <etcdpp/member/member.h>
 #include <etcdpp/repair/errc.h>
+#include <etcdpp/scrub/verify_database.h>
 
-#include "conditions.h"
+#include "health_request.h"
+#include "pending_repair.h"
 
 namespace etcdpp::server {
 
 namespace {
 
-constexpr base::Duration kShortRest = std::chrono::milliseconds(20);
-constexpr base::Duration kAskAgainAfter = std::chrono::seconds(1);
-constexpr base::Duration kTellProgressEach = std::chrono::seconds(5);
+constexpr base::Duration kRepairPollInterval = std::chrono::milliseconds(250);
+constexpr base::Duration kRepairRetryInterval = std::chrono::seconds(10);
+constexpr base::Duration kRefillLogInterval = std::chrono::seconds(5);
+/// The result of a verification is reported for this long, plus the time that it took.
+constexpr base::Duration kVerificationLifetime = std::chrono::seconds(10);
+constexpr base::Duration kVerificationPauseForSlowWal = std::chrono::milliseconds(4);
 
 }  // namespace
 
 void RepairMonitor::add_endpoint(net::HttpServer& peer_port) {
-  peer_port.handle(kConditionPath, [&state = ports_.member.state()](net::HttpExchangePtr exchange) {
+  peer_port.handle(kPeerHealthPath, [this](net::HttpExchangePtr exchange) {
     if (exchange->request().method != "GET") return exchange->respond(net::method_not_allowed());
-    const std::string_view condition = state.refilling                   ? kRefillingCondition
-                                       : state.damaged || state.diverged ? kDamagedCondition
-                                                                         : kSoundCondition;
-    exchange->respond(net::HttpResponse::text(200, std::string(condition)));
+    if (!exchange->request().query_values("verify").empty()) verify_for_peer();
+    net::Executor& home = exchange->executor();
+    const auto waiting = std::make_shared<net::HttpExchangePtr>(std::move(exchange));
+    ports_.member.cluster().raft_status([this, &home, waiting](const raft::Status&) {
+      PeerHealth health = health_of(ports_.member);
+      if (has(Kind::kDatabase) || has(Kind::kRequested)) health.details->can_donate = false;
+      health.details->verified = ports_.member.clock().now() < verified_until_.load();
+      health.details->claims_turn = claims_turn_;
+      home.post([asker = std::move(*waiting), response = health_response(health)]() mutable {
+        asker->respond(std::move(response));
+      });
+    });
   });
 }
 
@@ -37,117 +48,126 @@ void RepairMonitor::start() {
   const MemberState& state = ports_.member.state();
   if (!state.refilling) return;
   static_cast<void>(threads_.start([this, &state] {
-    while (threads_.sleep(kTellProgressEach) && state.refilling)
+    while (threads_.sleep(kRefillLogInterval) && state.refilling)
       ports_.member.basics().logger.warn(
           state.has_leader() ? "this member is still refilling"
                              : "this member is still refilling, and waits for the others to elect a leader. If they "
-                               "are no sound majority any more, stop all, and run `etcdppctl recover`",
+                               "have lost their quorum for good, stop all members, and run `etcdppctl recover`",
           {{"received", base::human_bytes(ports_.received_bytes())}, {"applied-index", state.applied.load()}});
   }));
 }
 
-void RepairMonitor::stop() {
-  threads_.join();
-}
-
 base::Result<> RepairMonitor::report(repair::Finding finding) {
   Member& member = ports_.member;
-  const bool requested = finding.kind == repair::Finding::Kind::kRequested;
+  const bool requested = finding.kind == Kind::kRequested;
   const auto refuse = [](const char* why) { return base::Error(repair::Errc::kNotRepaired, why); };
   if (requested && member.facts()->membership.is_last_voter(member.state().member_id))
     return refuse("it is the only voter, so no other member could refill it");
   if (requested && member.state().refilling) return {};
   const std::lock_guard lock(mutex_);
-  if (!requested) member.set_damaged(true);
-  if (!requested && member.config().self_repair == "off") return refuse("it runs with --self-repair=off");
-  if (!ports_.restart) return refuse("this program cannot start it again");
-  member.set_damaged(true);
-  requested_ = requested_ || requested;
-  if (std::exchange(pursuing_, true)) return {};
-  const base::Result<> started = threads_.start([this, finding = std::move(finding)] { pursue(finding); });
-  if (!started) pursuing_ = requested_ = false;
+  base::Result<> started;
+  if (!requested && member.config().self_repair == "off") {
+    started = refuse("it runs with --self-repair=off");
+  } else if (!ports_.restart) {
+    started = refuse("this program cannot start it again");
+  } else if (!repair_pending_) {
+    started = threads_.start([this] { run_repair(); });
+    repair_pending_ = started.has_value();
+  }
+  if (started || !requested) {
+    findings_.emplace(finding.kind, std::move(finding.what));
+    member.set_damaged(true);
+  }
   return started;
 }
 
 void RepairMonitor::withdraw_damage() {
+  withdraw(Kind::kDatabase);
+  withdraw(Kind::kLog);
+}
+
+bool RepairMonitor::has(Kind kind) {
   const std::lock_guard lock(mutex_);
-  if (requested_ || !ports_.member.state().damaged) return;
-  ports_.member.set_damaged(false);
-  ports_.member.basics().logger.warn("a full scrub has found no damage, so this member no longer needs a repair");
+  return findings_.contains(kind);
 }
 
-bool RepairMonitor::end_if_withdrawn() {
+void RepairMonitor::withdraw(Kind kind) {
   const std::lock_guard lock(mutex_);
-  pursuing_ = ports_.member.state().damaged;
-  return !pursuing_;
+  const auto found = findings_.find(kind);
+  if (found == findings_.end()) return;
+  ports_.member.basics().logger.warn("the damage is no longer there, so it needs no repair",
+                                     {{"finding", found->second}});
+  findings_.erase(found);
+  ports_.member.set_damaged(!findings_.empty());
 }
 
-void RepairMonitor::pursue(const repair::Finding& finding) {
-  Member& member = ports_.member;
-  base::Logger& logger = member.basics().logger;
-  const bool requested = finding.kind == repair::Finding::Kind::kRequested;
-  if (finding.kind == repair::Finding::Kind::kLog) leave_damage_behind();
-  // A member that could not come back is of more use while it runs, unless its disk keeps failing.
-  const RepairPlan plan = plan_repair({member.config(), ports_.env, member.clock(), logger}, finding);
-  const repair::Action action = plan.decision.action;
-  if (action == repair::Action::kNone ||
-      (action == repair::Action::kRefuse && plan.decision.reason != repair::Reason::kTooOften)) {
-    if (action == repair::Action::kNone)
-      logger.warn("the damage is no longer there, so nothing is repaired", {{"finding", finding.what}});
-    else
-      logger.error("this member cannot repair itself, and runs on", {{"error", plan.refusal.details()}});
-    const std::lock_guard lock(mutex_);
-    if (action == repair::Action::kNone || requested) member.set_damaged(false);
-    pursuing_ = requested_ = false;
-    return;
-  }
-  Questions questions(member.clock(), ports_.tls, config::peer_source_address(member.config()));
-  for (std::string told;;) {
-    const std::string why = objection(questions);
-    if (end_if_withdrawn()) return;
-    if (why.empty()) break;
-    if (std::exchange(told, why) != why)
-      logger.error("this member needs a repair, and runs on until the others can do without it",
-                   {{"finding", finding.what}, {"reason", why}});
-    if (!threads_.sleep(kAskAgainAfter)) return;
-  }
-  logger.warn("this member stops for a repair, and starts again", {{"finding", finding.what}});
-  ports_.restart(finding);
+std::optional<repair::Finding> RepairMonitor::next_finding() {
+  const std::lock_guard lock(mutex_);
+  for (const Kind kind : {Kind::kRequested, Kind::kDatabase, Kind::kLog})
+    if (findings_.contains(kind)) return repair::Finding{kind, findings_.at(kind)};
+  claims_turn_ = repair_pending_ = false;
+  return std::nullopt;
 }
 
-void RepairMonitor::leave_damage_behind() {
-  Member& member = ports_.member;
-  const auto done = std::make_shared<std::atomic<bool>>(false);
-  // An empty request about alarms only lists them.
-  member.proposer().propose_own(
-      0, RequestField::kAlarm, {},
-      [&member, done](const base::Result<ResponseMessage>&) {
-        member.storage().commit([done](const auto&) { *done = true; });
-      },
-      member.tasks());
-  member.wake_core();
-  const base::Instant deadline = member.clock().now() + 2 * member.config().request_timeout();
-  while (!*done && member.clock().now() < deadline && threads_.sleep(kShortRest)) {
+void RepairMonitor::give_up() {
+  const std::lock_guard lock(mutex_);
+  findings_.erase(Kind::kRequested);
+  ports_.member.set_damaged(!findings_.empty());
+  claims_turn_ = repair_pending_ = false;
+}
+
+void RepairMonitor::run_repair() {
+  base::Logger& logger = ports_.member.basics().logger;
+  std::unique_ptr<PendingRepair> pending;
+  while (const std::optional<repair::Finding> finding = next_finding()) {
+    auto outcome = PendingRepair::Outcome::kWait;
+    try {
+      if (!pending) pending = std::make_unique<PendingRepair>(*this);
+      outcome = pending->step(*finding);
+    } catch (const std::exception& error) {  // out of memory, threads or file descriptors
+      logger.warn("failed to prepare the repair; will retry", {{"error", std::string(error.what())}});
+      claims_turn_ = false;
+      pending.reset();
+    }
+    if (outcome == PendingRepair::Outcome::kImpossible) return give_up();
+    if (outcome == PendingRepair::Outcome::kRestart) {
+      logger.warn("this member stops for a repair, and starts again", {{"finding", finding->what}});
+      return ports_.restart(*finding);
+    }
+    if (!threads_.sleep(pending ? kRepairPollInterval : kRepairRetryInterval)) return;
   }
 }
 
-std::string RepairMonitor::objection(Questions& questions) const {
-  const MemberState& state = ports_.member.state();
-  const auto facts = ports_.member.facts();
-  if (facts->membership.is_last_voter(state.member_id)) return {};
-  // Its membership may be an old one, and it has nothing to lose.
-  if (state.refilling) return {};
-  std::size_t voters = 0, sound = 0;
-  for (const auto& [id, member] : facts->membership.members()) {
-    if (member.is_learner) continue;
-    ++voters;
-    if (id == state.member_id) continue;
-    const std::string_view condition = ask_condition(questions, member.peer_urls, state.cluster_id).condition;
-    if (condition == kRefillingCondition) return fmt::format("member {:x} is refilling", id);
-    if (condition == kSoundCondition) ++sound;
-  }
-  if (sound > voters / 2) return {};
-  return fmt::format("only {} of the {} voters are sound and answer", sound, voters);
+base::Result<> RepairMonitor::verify_database() {
+  const Storage storage = ports_.member.storage();
+  LogPace pace;
+  const auto proceed = [&] {
+    return threads_.sleep(pace.is_slow(storage.present_sync()) ? kVerificationPauseForSlowWal : base::Duration{});
+  };
+  base::Result<> verified = scrub::verify_database(*storage.database(), scrub::ReadFrom::kDevice, proceed);
+  if (verified) verified = scrub::verify_database(*storage.database(), scrub::ReadFrom::kPageCache, proceed);
+  // An I/O error may pass. The scrub, which waits before it reads again, decides whether it is damage.
+  if (!verified && base::storage_fault(verified.error()) == base::StorageFault::kCorrupt)
+    static_cast<void>(report({Kind::kDatabase, verified.error().message()}));
+  return verified;
+}
+
+void RepairMonitor::verify_for_peer() {
+  const base::Instant began = ports_.member.clock().now();
+  if (began < next_verification_.load() || has(Kind::kDatabase)) return;
+  next_verification_ = base::Instant::max();
+  const base::Result<> started = threads_.start([this, began] {
+    const base::Result<> verified = verify_database();
+    const base::Instant expires = began + kVerificationLifetime + 2 * (ports_.member.clock().now() - began);
+    if (verified)
+      verified_until_ = expires;
+    else if (verified.error().code != std::errc::operation_canceled)
+      ports_.member.basics().logger.error(
+          "failed to verify the database, so this member does not offer to refill another one",
+          {{"error", verified.error().message()}});
+    next_verification_ = expires;
+  });
+  if (!started) next_verification_ = began;
 }
 
 }  // namespace etcdpp::server

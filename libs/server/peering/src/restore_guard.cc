@@ -11,7 +11,7 @@
 #include <etcdpp/peering/corruption_checks.h>
 #include <etcdpp/repair/errc.h>
 
-#include "conditions.h"
+#include "health_request.h"
 
 namespace etcdpp::server {
 
@@ -77,9 +77,9 @@ base::Result<> RestoreGuard::run() {
 RestoreGuard::Origin RestoreGuard::ask(Questions& questions, const std::vector<std::string>& urls) const {
   Member& member = ports_.member;
   const MemberState& state = member.state();
-  const PeerCondition peer = ask_condition(questions, urls, state.cluster_id);
+  const PeerHealth peer = ask_health(questions, urls, state.cluster_id);
   // A peer that refills passes through old memberships.
-  if (peer.members.empty() || peer.condition == kRefillingCondition) return Origin::kUnknown;
+  if (peer.members.empty() || peer.files == PeerHealth::Files::kRefilling) return Origin::kUnknown;
   const auto has_served = [](const MemberRecord& record) { return !record.client_urls.empty(); };
   const auto self = std::ranges::find(peer.members, state.member_id, &MemberRecord::id);
   if (self == peer.members.end() || has_served(*self)) return Origin::kOther;

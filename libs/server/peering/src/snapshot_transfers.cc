@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <etcdpp/member/loops/log_pace.h>
+#include <etcdpp/scrub/verify_database.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/failure.h>
 
@@ -36,7 +37,10 @@ void SnapshotTransfers::run(raft::Message message, OutgoingSnapshot snapshot) {
   const std::string to = base::hex(receiver);
   message.snapshot = std::make_shared<const raft::Snapshot>(std::move(snapshot.snapshot));
   const transport::DatabaseForm form = transport_.form_taken_by(message.to);
-  const auto prepared = snapshot.prepare(form, pace);
+  // The export reads through the memory map, where a bad page would end the process. This finds such a page first, and
+  // brings the others into the page cache.
+  const auto verified = scrub::verify_database(*storage_.database(), scrub::ReadFrom::kPageCache, [&] { return pace(0).has_value(); });
+  const auto prepared = !verified && is_fatal(verified.error()) ? verified : snapshot.prepare(form, pace);
   if (prepared) {
     basics_.logger.info("sending database snapshot", {{"snapshot-index", message.snapshot->metadata.index},
                                                       {"remote-peer-id", to},

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <mutex>
-#include <set>
 #include <thread>
 #include <utility>
 
@@ -15,10 +14,12 @@
 #include <etcdpp/config/source_address.h>
 #include <etcdpp/member_tls/ports.h>
 #include <etcdpp/net/listener.h>
+#include <etcdpp/peering/repair_rules.h>
 #include <etcdpp/peering/replacements.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/replacement.h>
 
+#include "health_request.h"
 #include "running_cluster.h"
 
 namespace etcdpp::server {
@@ -88,10 +89,7 @@ class NewId {
       if (cluster) {
         ETCDPP_TRY(update_request(*cluster));
         if (const MemberRecord* const next = successor_in(*cluster)) return join_as(next->id, *cluster, logger_);
-        if (request_.peer_urls.empty())
-          return base::Error(Errc::kRemovedMember,
-                             "to add this machine again, run `etcdppctl member add`, and start it again");
-        ETCDPP_TRY(ask_leader(*cluster));
+        ETCDPP_TRY(request_.peer_urls.empty() ? check_removal() : ask_leader(*cluster));
       } else {
         wait_because("no other member of its cluster answers");
       }
@@ -104,7 +102,7 @@ class NewId {
     ETCDPP_ASSIGN(const config::InitialCluster flags, config_.members());
     for (const auto& [name, urls] : flags) {
       const std::vector<std::string> texts = config::url_texts(urls);
-      if (name != config_.name) others_.insert(texts.begin(), texts.end());
+      if (name != config_.name) others_.push_back(texts);
     }
     if (config_.initial_cluster_state == "existing") return {};
     ETCDPP_ASSIGN(const auto identity, config::bootstrap_identity(flags, config_.initial_cluster_token));
@@ -145,8 +143,8 @@ class NewId {
       return (!founded_cluster_ || is_founder_of(cluster)) && former_self_in(cluster) != nullptr;
     };
     // The leader's list comes first, because that of a member which is cut off may be old.
-    std::vector<std::string> urls = leader_urls_;
-    urls.insert(urls.end(), others_.begin(), others_.end());
+    std::vector<std::string> urls = preferred_urls_;
+    for (const auto& other : others_) urls.insert(urls.end(), other.begin(), other.end());
     auto cluster = find_cluster(questions_, urls, kMemberListTimeout, is_own);
     return cluster && is_own(*cluster) ? cluster : std::nullopt;
   }
@@ -168,12 +166,26 @@ class NewId {
     return {};
   }
 
+  /// One peer does not list the old ID, but it may be lagging. Fails if the others confirm the removal.
+  base::Result<> check_removal() {
+    std::vector<PeerHealth> peers;
+    for (const auto& urls : others_) {
+      peers.push_back(ask_health(questions_, urls, request_.cluster_id));
+      if (std::ranges::count(peers.back().members, request_.old_id, &MemberRecord::id) != 0) preferred_urls_ = urls;
+    }
+    if (proves_removal(peers, request_.old_id, others_.size() + 1))
+      return base::Error(Errc::kRemovedMember,
+                         "to add this machine again, run `etcdppctl member add`, and start it again");
+    wait_because("a peer does not list this member; if it was removed, run `etcdppctl member add`");
+    return {};
+  }
+
   base::Result<> ask_leader(const RunningCluster& cluster) {
     for (const MemberRecord& member : cluster.members) {
       if (member.is_learner || has_own_urls(member)) continue;
       const auto response = questions_.ask(member.peer_urls, replacement_post(request_), config_.request_timeout());
       if (!response || (response->status != 200 && response->status != 403 && response->status != 503)) continue;
-      leader_urls_ = member.peer_urls;
+      preferred_urls_ = member.peer_urls;
       if (response->status == 403)
         return base::Error(Errc::kCannotJoin,
                            fmt::format("member {0:x} has lost its data, and the leader refuses it a new id: {1}; run "
@@ -182,7 +194,7 @@ class NewId {
       if (response->status == 503) wait_because(response->body);
       return {};
     }
-    leader_urls_.clear();
+    preferred_urls_.clear();
     wait_because(
         "the others have no leader, or one that is not etcdpp; `etcdppctl member replace` works under any leader");
     return {};
@@ -200,8 +212,8 @@ class NewId {
   Questions questions_;
   ConfirmationServer port_;
   ReplacementRequest request_;
-  std::set<std::string> others_;
-  std::vector<std::string> leader_urls_;
+  std::vector<std::vector<std::string>> others_;  // the peer URLs of each
+  std::vector<std::string> preferred_urls_;
   /// The id that the flags give, with --initial-cluster-state=new.
   std::optional<std::uint64_t> founded_cluster_;
   std::string reason_;

@@ -9,12 +9,11 @@
 
 namespace etcdpp::server {
 
-/// The first step of a refill: waits until another voter answers whose files are sound, and returns the members as it
-/// knows them. So the files stay where they are while nobody could replace them. It asks the members of the promises
-/// and of --initial-cluster.
+/// Waits until a voter responds that could refill this member, and returns the membership as that voter knows it. Call
+/// it before moving damaged files aside, so that they stay in place while nobody could replace them. It asks the
+/// members named in the promises file and in --initial-cluster.
 ///
-/// Threads: it may block for ever, and says so in the log. The error is kRemovedMember if the cluster no longer has
-/// this member.
+/// It may block indefinitely, and logs why. The error is kRemovedMember if the cluster no longer has this member.
 base::Result<std::vector<MemberRecord>> wait_for_donor(const RepairOptions& options, const RepairPlan& plan,
                                                        std::shared_ptr<net::Tls> tls);
 

@@ -1,8 +1,11 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
 #include <etcdpp/base/env.h>
@@ -15,24 +18,21 @@
 namespace etcdpp::server {
 
 class Member;
-class Questions;
 
-/// Decides when a member that still runs may stop for a repair. The repair itself is made by the next start.
+/// Keeps track of the corruption found in a running member, and restarts the member once the repair can finish
+/// (repair_rules.h). The next start performs the repair. It also reports the member's health to its peers, and verifies
+/// the database when a peer wants to be refilled from it.
 ///
-/// It waits until the other voters are a sound majority, and no other member refills. So the reboot of a neighbour
-/// stops nothing, and one bug cannot empty all members. A member that waits does not count as sound.
-///
-/// Threads: report() and withdraw_damage() from any; the rest in that of the owner. A thread of its own exists only
-/// while there is work.
+/// Threads: report() and withdraw_damage() in any; the rest in the owner's. Background threads run only while needed.
 class RepairMonitor {
  public:
   struct Ports {
     Member& member;
     base::Env& env;
     std::shared_ptr<net::Tls> tls;
-    /// Stops the member in order, and starts it again with this finding. It is null if the owner cannot do that.
+    /// Stops the member gracefully, and starts it again with this finding. It is null if the owner cannot do that.
     std::function<void(const repair::Finding&)> restart;
-    /// How much of a database has arrived.
+    /// Returns how much of a snapshot has been received.
     std::function<std::uint64_t()> received_bytes;
   };
   explicit RepairMonitor(Ports ports) : ports_(std::move(ports)) {}
@@ -40,32 +40,42 @@ class RepairMonitor {
   RepairMonitor& operator=(const RepairMonitor&) = delete;
   ~RepairMonitor() { stop(); }
 
-  /// Answers the question of other members about the condition of this one.
+  /// Serves `GET /etcdpp/repair`.
   void add_endpoint(net::HttpServer& peer_port);
-  /// Tells the progress of a refill in the log. Call it when the member's threads run.
+  /// Starts logging the progress of a refill, if there is one. Call it once the member's threads run.
   void start();
-  /// It can be called again.
-  void stop();
+  /// Waits for the background threads. It may be called more than once.
+  void stop() { threads_.join(); }
 
-  /// Tells of damage, or asks for a refill, and returns at once. The error says why no repair will come; a reason that
-  /// only the files show goes to the log. The member then runs on. A second finding is ignored while one waits.
+  /// Reports corruption or requests a refill, and returns at once. An error says why there will be no repair. Reasons
+  /// that turn up later are logged. In both cases, the member keeps running.
   base::Result<> report(repair::Finding finding);
-  /// Withdraws a report of damage, because the files have been verified since. A requested refill stays.
+  /// Withdraws the reports of corruption, because the files have been verified since. A requested refill stays.
   void withdraw_damage();
 
  private:
-  /// Ends the pursuit if its finding was withdrawn, and returns whether it was.
-  bool end_if_withdrawn();
-  void pursue(const repair::Finding& finding);
-  /// Lets a new entry follow the damage, and brings the database up to it. The old log is then not needed.
-  void leave_damage_behind();
-  /// Why this member must not stop now. Empty if it may.
-  std::string objection(Questions& questions) const;
+  using Kind = repair::Finding::Kind;
+  class PendingRepair;
+
+  bool has(Kind kind);
+  void withdraw(Kind kind);
+  /// Returns the finding whose repair also covers the others. If none is left, it ends the pending repair.
+  std::optional<repair::Finding> next_finding();
+  /// Ends the pending repair. Corruption stays on record, and the next report tries again.
+  void give_up();
+  void run_repair();
+  /// Verifies the database on the device and in the page cache, and reports any corruption.
+  base::Result<> verify_database();
+  void verify_for_peer();
 
   const Ports ports_;
   std::mutex mutex_;
-  bool pursuing_ ETCDPP_GUARDED_BY(mutex_) = false;
-  bool requested_ ETCDPP_GUARDED_BY(mutex_) = false;
+  std::map<Kind, std::string> findings_ ETCDPP_GUARDED_BY(mutex_);
+  bool repair_pending_ ETCDPP_GUARDED_BY(mutex_) = false;
+  std::atomic<bool> claims_turn_{false};
+  std::atomic<base::Instant> verified_until_{base::Instant::min()};
+  /// Requests to verify the database are ignored until then.
+  std::atomic<base::Instant> next_verification_{base::Instant::min()};
   LowPriorityThreads threads_{"repair"};
 };
 
