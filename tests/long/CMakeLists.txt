@@ -12,6 +12,7 @@ etcdpp_add_long_test(sim_large 8 [[ETCDPP_SIM=$BIN/etcdpp_sim tests/sim/run 2000
 etcdpp_add_long_test(sim_settings 4 [[ETCDPP_SIM=$BIN/etcdpp_sim tests/sim/run 1000 1 --different-settings]])
 etcdpp_add_long_test(sim_damage 3 [[ETCDPP_SIM=$BIN/etcdpp_sim tests/sim/run 2000 1 --damage]])
 etcdpp_add_long_test(sim_repairs 45 [[ETCDPP_SIM=$BIN/etcdpp_sim tests/sim/run 10000 1 --repairs]])
+etcdpp_add_long_test(sim_combined 6 [[ETCDPP_SIM=$BIN/etcdpp_sim tests/sim/run 3000 1 --combined]])
 etcdpp_add_long_test(sim_failover 6 [[$BIN/etcdpp_sim --failover --seeds 40]])
 etcdpp_add_long_test(store_model 6 [[$BIN/etcdpp_store_model --seeds 500]])
 etcdpp_add_long_test(store_schedules 3 [[$BIN/etcdpp_store_schedules --schedules 50000]])

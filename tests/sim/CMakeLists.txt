@@ -4,13 +4,14 @@ add_executable(etcdpp_sim
   checkers/queues.cc checkers/reads.cc checkers/state.cc checkers/state_sums.cc checkers/watches.cc
   clients.cc cluster.cc disk.cc durable_log.cc faults.cc log_damage.cc machine.cc main.cc members_by_log.cc model.cc network.cc operator.cc reduction.cc replay.cc simulation.cc snapshot_port.cc system_calls.cc tuning.cc
   watchers.cc failover.cc process_ends.cc member_settings.cc state_watches.cc users.cc checkers/users.cc
-  file_damage.cc ledger.cc repairs.cc replacement.cc)
+  file_damage.cc ledger.cc repairs.cc replacement.cc combined/combined_faults.cc combined/damaged_member.cc)
 target_link_libraries(etcdpp_sim PRIVATE etcdpp_options etcdpp_member_with_bugs etcdpp_datadir_with_bugs etcdpp_state_with_bugs
   etcdpp_raft_with_bugs etcdpp_wal_with_bugs etcdpp_test_support etcdpp::server fmt::fmt ${CMAKE_DL_LIBS})
 target_include_directories(etcdpp_sim PRIVATE .)
 # LMDB must use the system calls that system_calls.cc defines.
 set_target_properties(etcdpp_sim PROPERTIES ENABLE_EXPORTS ON RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin" UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 16)
-set_source_files_properties(system_calls.cc main.cc simulation.cc cluster.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(system_calls.cc main.cc simulation.cc cluster.cc combined/combined_faults.cc combined/damaged_member.cc
+  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 set_source_files_properties(main.cc PROPERTIES COMPILE_DEFINITIONS "ETCDPP_SOURCE_DIRECTORY=\"${CMAKE_SOURCE_DIR}\"")
 etcdpp_only_computes(etcdpp_sim)
 
@@ -45,6 +46,12 @@ set_tests_properties(sim_repairs_restarted_replay PROPERTIES LABELS sim TIMEOUT 
 foreach(bug no-floor refill-in-same-term campaign-under-floor floor-dropped-early same-id-after-wipe)
   add_test(NAME sim_repairs_finds_${bug} COMMAND etcdpp_sim --repairs --seeds 400 --verify-every 0 --bug ${bug} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
   set_tests_properties(sim_repairs_finds_${bug} PROPERTIES LABELS sim TIMEOUT 600)
+endforeach()
+add_test(NAME sim_combined COMMAND etcdpp_sim --combined --seeds 50 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+set_tests_properties(sim_combined PROPERTIES LABELS sim TIMEOUT 600)
+foreach(bug lost-floor forgotten-loss dying-donor)
+  add_test(NAME sim_combined_finds_${bug} COMMAND etcdpp_sim --combined --seeds 1000 --verify-every 0 --bug ${bug} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+  set_tests_properties(sim_combined_finds_${bug} PROPERTIES LABELS sim TIMEOUT 600)
 endforeach()
 # Known bugs that the runs must find. Some need a rare order of events, so the search begins shortly before a run that finds them.
 function(etcdpp_add_known_bug bug first)

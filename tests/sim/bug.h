@@ -21,6 +21,9 @@ enum class Bug {
   kUnsyncedNames,     ///< the names of files are not synced
   kStaleRead,         ///< a leader answers linearizable reads without asking the others whether it still leads
   kSameIdAfterWipe,   ///< a member whose directory was emptied returns under its old id
+  kLostFloor,         ///< only the data disk records that the WAL is incomplete
+  kForgottenLoss,     ///< a member that notices lost entries does not record that
+  kDyingDonor,        ///< a donor is not verified, and corruption in a transfer ends its process
 };
 
 /// A known bug that a run must find. It is in one of four places.
@@ -32,7 +35,7 @@ struct NamedBug {
   wal::KnownBug in_wal = wal::KnownBug::kNoBug;
 };
 
-inline constexpr std::array<NamedBug, 24> kNamedBugs = {{
+inline constexpr std::array<NamedBug, 27> kNamedBugs = {{
     {"unsynced-log", Bug::kUnsyncedLog},
     {"unsynced-database", Bug::kUnsyncedDatabase},
     {"unsynced-names", Bug::kUnsyncedNames},
@@ -57,6 +60,9 @@ inline constexpr std::array<NamedBug, 24> kNamedBugs = {{
     {"campaign-under-floor", {}, {}, raft::ClassicBug::kCampaignUnderFloor},
     {"floor-dropped-early", {}, {}, raft::ClassicBug::kFloorDroppedEarly},
     {"same-id-after-wipe", Bug::kSameIdAfterWipe},
+    {"lost-floor", Bug::kLostFloor},
+    {"forgotten-loss", Bug::kForgottenLoss},
+    {"dying-donor", Bug::kDyingDonor},
 }};
 
 /// Puts the bug of this name back into the server, raft or the log, for the rest of the process. Returns the part that a run must

@@ -132,6 +132,10 @@ Disk::~Disk() {
 
 std::optional<std::errc> Disk::on_call(Call call, const std::string& path) {
   if (ended_) return std::errc::io_error;
+  if (fails_reads_ && call == Call::kRead) {
+    failed_ = true;
+    return std::errc::io_error;
+  }
   if (call == Call::kRead || call == Call::kDropCache) return {};
   const std::uint64_t n = calls_++;
   std::string line(name_of(call));
@@ -145,6 +149,11 @@ std::optional<std::errc> Disk::on_call(Call call, const std::string& path) {
   else if (fails) line += ": EIO";
   trace_.line(line);
   if (off_ || fails) return std::errc::io_error;
+  const bool preallocated = path.ends_with(".wal") || path.ends_with(".lmdb") || path.ends_with("/promises");
+  if (full_ && (call == Call::kAllocate || (call == Call::kMakeDirectory && !image_.exists(path)) || (call == Call::kWrite && !preallocated))) {
+    failed_ = true;
+    return std::errc::no_space_on_device;
+  }
   return {};
 }
 

@@ -37,6 +37,7 @@ class Disk final : public base::Env {
   base::Result<> remove_tree(const std::string& path) override;
   base::Result<> rename(const std::string& from, const std::string& to) override;
   base::Result<> sync_directory(const std::string& path) override;
+  base::Result<std::uint64_t> free_space(const std::string&) override { return full_ ? 0 : UINT64_MAX; }
 
   // --- faults; a call is one that changes, syncs, opens or locks something ------------------------------------------
 
@@ -47,6 +48,11 @@ class Disk final : public base::Env {
   void lose_power_at_log_sync(std::uint64_t n) { log_syncs_left_ = n; }
   /// Only the n-th call from now on fails, with EIO.
   void fail_call(std::uint64_t n) { fail_at_ = calls_ + n; }
+  /// Reads fail with EIO, also after a restart. LMDB's map is not affected.
+  void fail_reads(bool fail) { fails_reads_ = fail; }
+  bool fails_reads() const { return fails_reads_; }
+  /// There is no space for allocations, directories and new files, also after a restart.
+  void set_full(bool full) { full_ = full; }
   /// Nothing more will fail, unless it has already.
   void cancel_faults() { power_off_at_ = fail_at_ = log_syncs_left_ = UINT64_MAX; }
   void lose_power_now() { off_ = true; }
@@ -114,6 +120,8 @@ class Disk final : public base::Env {
   std::uint64_t power_off_at_ = UINT64_MAX;
   std::uint64_t fail_at_ = UINT64_MAX;
   std::uint64_t log_syncs_left_ = UINT64_MAX;
+  bool fails_reads_ = false;
+  bool full_ = false;
   bool off_ = false;
   bool failed_ = false;
   bool ended_ = false;

@@ -11,6 +11,7 @@
 #include <etcdpp/base/assert.h>
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/repair/promises.h>
+#include <etcdpp/wal/fence.h>
 #include <etcdpp/wal/layout.h>
 
 #include "disk.h"
@@ -53,7 +54,8 @@ std::string sector_of(std::string_view bytes, std::size_t at, std::size_t size) 
 
 FileDamage::Files FileDamage::read_files(base::Env& env) const {
   Files files;
-  for (const std::string& directory : {wal::member_directory(config_.data_dir), wal::wal_directory(config_.data_dir),
+  const std::string fence = fmt::format("{}/{}", config_.effective_wal_dir(), wal::kFenceName);
+  for (const std::string& directory : {wal::member_directory(config_.data_dir), config_.effective_wal_dir(), fence,
                                        wal::snap_directory(config_.data_dir), wal::own_directory(config_.data_dir)}) {
     for (const std::string& name : env.list(directory).value_or(std::vector<std::string>{})) {
       const std::string path = fmt::format("{}/{}", directory, name);
@@ -69,12 +71,12 @@ FileDamage::Files FileDamage::read_files(base::Env& env) const {
 
 void FileDamage::replace_directory(base::Env& env, const Files& files) const {
   const std::string member = wal::member_directory(config_.data_dir);
-  bool done = env.remove_tree(member).has_value();
+  bool done = env.remove_tree(member) && (config_.wal_dir.empty() || env.remove_tree(config_.wal_dir));
   for (const auto& [path, bytes] : files) {
     const std::string directory = base::parent_directory(path);
     done = done && env.make_directories(directory);
     write_whole_file(env, path, bytes);
-    done = done && env.sync_directory(directory) && env.sync_directory(member);
+    done = done && env.sync_directory(directory) && env.sync_directory(base::parent_directory(directory));
   }
   ETCDPP_ASSERT(done && (!env.exists(config_.data_dir) || env.sync_directory(config_.data_dir)),
                 "the simulator cannot replace a directory");

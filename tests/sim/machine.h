@@ -89,6 +89,9 @@ class Machine final : private server::Peers {
   net::Executor& answers() { return executor_; }
   /// Something has happened in the process, so each loop may have work.
   void rouse();
+  Disk& disk() { return disk_; }
+  /// Change it only before switch_on().
+  config::Config& config() { return config_; }
   Clients& clients() { return clients_; }
   Watchers& watchers() { return watchers_; }
   SnapshotPort& snapshots() { return snapshots_; }

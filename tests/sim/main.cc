@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "cluster.h"
+#include "combined/combined_faults.h"
 #include "failover.h"
 #include "simulation.h"
 #include "support/campaign.h"
@@ -29,6 +30,7 @@ constexpr std::string_view kUsage =
     "  --users           the clients also change users and roles, and write as several users\n"
     "  --damage          with one member: its log is damaged before some starts, and values contain copies of it\n"
     "  --repairs         clusters of three and five members whose files are damaged, and who repair themselves\n"
+    "  --combined        pairs and triples of faults, while serving members decide about their repairs\n"
     "  --only FAULT      with clusters: many faults of this kind, as a trace names it, and no others; it may be repeated\n"
     "  --seeds N         runs N seeds (200), S, S + K, S + 2K... (1, 1)\n"
     "  --verify-every K  runs every K-th seed twice: both traces must be the same (10; 0: none)\n"
@@ -53,6 +55,7 @@ struct Arguments {
   bool large = false;
   bool damage = false;
   bool repairs = false;
+  bool combined = false;
   std::vector<sim::Fault::Kind> only{};
   std::string only_flags{};
   sim::Reduction reduction{};
@@ -91,6 +94,10 @@ Arguments parse(int argc, char** argv) {
       arguments.cluster = true;
       continue;
     }
+    if (name == "--combined") {
+      arguments.combined = true;
+      continue;
+    }
     if (++i == argc) refuse(std::string(name) + " needs a value, or is no flag");
     const std::string value = argv[i];
     if (name == "--bug") {
@@ -124,6 +131,7 @@ Arguments parse(int argc, char** argv) {
     else if (name == "--seed") arguments.one = true, arguments.from = number, arguments.seeds = 1, arguments.verify_every = 0;
     else refuse("no flag: " + std::string(name));
   }
+  if (arguments.combined && (arguments.cluster || arguments.damage)) refuse("--combined plans its own cluster and faults");
   if (arguments.damage && arguments.cluster) refuse("--damage is for one member");
   if (arguments.repairs && !arguments.only.empty()) refuse("--repairs plans its own faults");
   if (std::ranges::count(arguments.only, sim::Fault::Kind::kDamage) != 0) refuse("damage needs --repairs");
@@ -139,6 +147,7 @@ std::string commit() {
 }
 
 sim::Outcome run(const Arguments& arguments, std::uint64_t seed, const std::string& directory) {
+  if (arguments.combined) return sim::run_combined_faults(seed, directory, arguments.one, arguments.bug);
   if (!arguments.cluster) return sim::Simulation({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug, .users = arguments.users, .damage = arguments.damage, .large = arguments.large}).run();
   return sim::Cluster({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug, .reduction = arguments.reduction,
                        .different_settings = arguments.different_settings, .users = arguments.users, .only = arguments.only, .repairs = arguments.repairs, .large = arguments.large}).run();
@@ -163,6 +172,7 @@ void print_violations(const Arguments& arguments, std::uint64_t seed, const sim:
   if (arguments.different_settings) flags += " --different-settings";
   if (arguments.damage) flags += " --damage";
   if (arguments.repairs) flags += " --repairs";
+  if (arguments.combined) flags += " --combined";
   if (arguments.users) flags += " --users";
   if (arguments.large) flags += " --large";
   if (!arguments.bug_name.empty()) flags += " --bug " + arguments.bug_name;

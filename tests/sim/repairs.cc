@@ -7,6 +7,7 @@
 #include <utility>
 
 #include <etcdpp/raft/errc.h>
+#include <etcdpp/repair/known_loss.h>
 
 #include "machine.h"
 
@@ -33,6 +34,7 @@ void Repairs::strike() {
     disk_.change_files([this](base::Env& env) { files_.restore_newer_directory(env); });
     rolled_back_at_.reset();
   }
+  if (hooks) hooks->before_start();
   for (const Blow& blow : std::exchange(blows_, {})) {
     if (identity_ && !rolled_back()) strike(blow);
   }
@@ -80,7 +82,8 @@ Repairs::Opened Repairs::open(const Open& open_member) {
 
   Opened opened = open_member(joining_);
   for (int round = 0; !opened && !disk_.is_off() && round < kMaxRepairsInAStart; ++round) {
-    if (rolled_back()) return opened;
+    // The daemon waits out a short read outage.
+    if (rolled_back() || disk_.fails_reads()) return opened;
     world_.trace.note("refuses: " + opened.error().message());
     ETCDPP_TRY(follow(server::plan_repair(options_, opened.error())));
     if (awaits_id()) return waits_for("a new id");
@@ -106,7 +109,8 @@ base::Result<> Repairs::follow(const server::RepairPlan& plan) {
     leaving_ = plan;
     return {};
   }
-  if (action == kRefill && !a_sound_member_runs()) return waits_for("a sound member");
+  if (action == kRefill && !(hooks ? hooks->has_donor(plan) : a_sound_member_runs()))
+    return waits_for("a sound member");
   ETCDPP_TRY(server::carry_out(options_, plan));
   files_.forget();
   RepairCounts& counts = world_.repairs;
@@ -172,6 +176,12 @@ bool Repairs::lets_in(raft::Message& message, const raft::RawNode& raft) {
 
 bool Repairs::explains(const base::Error& failure) {
   if (rolled_back() && failure.code == raft::Errc::kLostEntries) {
+    if (hooks) {
+      // From now on, only the markers keep the member from voting. If that fails, the loss counts as unnoticed.
+      const repair::KnownLoss loss(disk_, options_.config.data_dir, options_.config.wal_dir);
+      if (bug_ == Bug::kForgottenLoss || loss.mark_promises_outdated()) rolled_back_at_.reset();
+      return true;
+    }
     finding_ = repair::Finding{repair::Finding::Kind::kRolledBack, failure.message()};
     return true;
   }

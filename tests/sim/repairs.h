@@ -11,6 +11,7 @@
 #include <etcdpp/base/random.h>
 #include <etcdpp/datadir/self_repair.h>
 #include <etcdpp/member/member.h>
+#include <etcdpp/peering/peer_health.h>
 
 #include "disk.h"
 #include "file_damage.h"
@@ -37,6 +38,20 @@ class Repairs {
 
   Repairs(World& world, Disk& disk, server::RepairOptions options, std::optional<server::Joining> joining, Bug bug)
       : world_(world), disk_(disk), options_(options), bug_(bug), joining_(std::move(joining)) {}
+
+  /// Set by runs in which members are damaged while they serve, and coordinate their repairs (combined/).
+  struct Hooks {
+    std::function<void()> before_start;
+    std::function<bool(const server::RepairPlan&)> has_donor;
+    std::function<bool()> may_send_snapshot;
+    std::function<server::PeerHealth(bool verify)> health;
+  };
+  std::optional<Hooks> hooks;
+  /// The caller has damaged the files itself.
+  void note_damage() { damaged_ = true; }
+  /// Passes a finding of the running member to its next start.
+  void pass_on(repair::Finding finding) { finding_ = std::move(finding); }
+  const server::RepairOptions& options() const { return options_; }
 
   /// Keeps copies of the files from now on, for outdated sectors and directories.
   void expect_damage() { expects_damage_ = true; }

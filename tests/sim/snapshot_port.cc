@@ -61,6 +61,7 @@ void SnapshotPort::deliver(server::OutgoingSnapshot& snapshot, raft::Message mes
     member_->snapshot_sent(to, taken, index);
     rouse_();
   };
+  if (const auto& hooks = world_.machines[number_]->repairs().hooks; hooks && !hooks->may_send_snapshot()) return report(false);
   if (!snapshot.prepare(form_, kNoPause) || !snapshot.write(form_, append, kNoPause)) return report(false);
   message.snapshot = std::make_shared<const raft::Snapshot>(snapshot.snapshot);
   world_.trace.line(fmt::format("sends the snapshot of {}, {} bytes of {}", message.snapshot->metadata.index, body.size(), form_ == transport::DatabaseForm::kRows ? "rows" : "a bbolt file"));
