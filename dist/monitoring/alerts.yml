@@ -168,6 +168,30 @@ groups:
           summary: "{{ $labels.instance }} cannot write to --wal-archive."
           description: "Its log has the reason."
           runbook_url: docs/operations/backup.md#if-archiving-falls-behind
+      - alert: EtcdppArchiveUnrestorable
+        expr: etcdpp_archive_unrestorable{job=~".*etcd.*"} == 1
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "The archive of {{ $labels.instance }} cannot restore the current state."
+          description: "It needs a new base snapshot, whose upload has not finished. Check the member's log, and save a snapshot meanwhile."
+          runbook_url: docs/operations/backup.md#if-the-archive-cannot-be-restored
+      - alert: EtcdppArchiveEncryptionDiffers
+        expr: count by (job) (count by (job, recipients) (etcdpp_archive_encryption_info{job=~".*etcd.*"})) > 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The members of {{ $labels.job }} encrypt the archive for different recipients."
+          description: "`etcdppctl status` shows which members differ. Give all of them the same recipients."
+          runbook_url: docs/operations/backup.md#changing-the-encryption-key
+      - alert: EtcdppArchiveCleanupFails
+        expr: increase(etcdpp_archive_cleanup_failures_total{job=~".*etcd.*"}[15m]) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot delete old objects from the archive."
+          description: "Backups are not affected, but the archive keeps growing. Check the permission to delete, and any lock on the bucket."
+          runbook_url: docs/operations/backup.md#retention
       - alert: EtcdppArchiveHasGap
         expr: increase(etcdpp_archive_gaps_total{job=~".*etcd.*"}[1h]) > 0
         labels: {severity: critical}

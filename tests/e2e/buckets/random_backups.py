@@ -1,10 +1,15 @@
 #!/usr/bin/env python3
 """Three members archive into a bucket through troubles that a seed decides. A restore is exact, or names its gap.
 
-usage: random_backups.py <etcdppctl> <etcdppd> [--seed S] [--lives N] [--steps N] [--restores N] [--garage]
+usage: random_backups.py <etcdppctl> <etcdppd> [--seed S] [--timelines N] [--steps N] [--restores N] [--garage]
+                         [--audit-delay SECONDS]
 
-The cluster tells the hash of each revision when it is made. Each life begins empty with the same flags, and every
-second one has a retention. A proxy delays, cuts and refuses the requests of the members and of the restores.
+The cluster reports the hash of each revision when it is made. A timeline begins empty or from a restore of the one
+before, and every second one has a retention. A proxy delays, cuts and refuses requests. Several troubles act at once:
+crashes, one wrong and jumping clock, key changes, lifecycle deletions, and restarts during an outage of the store.
+
+An audit checks this rule: when `status` calls the archive current after the members have listed it, the present key
+restores every write older than 10 s, unless all copies of an object are unreadable.
 """
 
 import argparse
@@ -17,6 +22,7 @@ import shutil
 import subprocess
 import tempfile
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
@@ -24,16 +30,17 @@ from pathlib import Path
 from buckets import Garage, Minio, Proxy
 from logged_in import b64
 from member import ENV, check, check_equal, end, wait_until
-from members import Members
-from moments import await_archived, now
+from members import Members, metric
+from moments import await_archived, clock_from, moment_of, now
 
 parser = argparse.ArgumentParser()
 parser.add_argument("ctl", type=os.path.abspath)
 parser.add_argument("server", type=os.path.abspath)
 parser.add_argument("--seed", type=int, default=1)
-parser.add_argument("--lives", type=int, default=2)
-parser.add_argument("--steps", type=int, default=8, help="troubles in each life")
+parser.add_argument("--timelines", type=int, default=2)
+parser.add_argument("--steps", type=int, default=5, help="rounds of troubles in each timeline")
 parser.add_argument("--restores", type=int, default=16)
+parser.add_argument("--audit-delay", type=float, default=0, help="seconds for which writes age before an audit")
 parser.add_argument("--garage", action="store_true")
 OPTIONS = parser.parse_args()
 CHANCE = random.Random(OPTIONS.seed)
@@ -47,12 +54,18 @@ class Weather:
 
     def __init__(self):
         self.chance, self.faults, self.share = random.Random(OPTIONS.seed), (), 0
-        self.changed = set()
+        self.changed, self.unreadable, self.locked, self.deleted_at = set(), {}, False, {}
 
     def __call__(self, exchange):
         if exchange.command not in ("GET", "HEAD"):
             self.changed.add(exchange.path.split("/")[3])
         fault = self.chance.choice(self.faults) if self.chance.random() < self.share else None
+        key = exchange.path.split("/", 2)[-1]
+        if exchange.command == "GET":
+            fault = self.unreadable.get(key, fault)
+        if exchange.command == "DELETE":
+            self.deleted_at.setdefault(key, time.time())
+            fault = 403 if self.locked else fault
         counts[f"requests: {fault or 'passed'}"] += 1
         if fault in (500, 503, 403):
             return exchange.refuse(fault, {500: "InternalError", 503: "SlowDown", 403: "AccessDenied"}[fault])
@@ -64,30 +77,58 @@ class Weather:
         return exchange.answer(status, body, headers, len(body) // 2 if fault == "cut" else None)
 
 
-class Life:
+class Timeline:
     """Runs a cluster, and remembers the truth."""
 
     def __init__(self, members, weather, expires):
         self.members, self.weather, self.expires = members, weather, expires
-        # For each revision: its hashes, before and after a compaction, and a time before it was made.
-        self.hashes, self.asked_at, self.times = collections.defaultdict(set), {}, []
-        self.down = None
-        self.note(1, now())
-        for _ in range(OPTIONS.steps):
-            trouble = CHANCE.choice((self.kill, self.kill, self.move_leader, self.change_weather, self.compact))
-            counts[trouble.__name__] += 1
-            trouble()
+        # For each revision: its hashes, before and after a compaction, and the times before and after it was made.
+        self.hashes, self.asked_at, self.answered_at, self.times = collections.defaultdict(set), {}, {}, []
+        self.down, self.key, self.key_of = None, new_key(), {}
+        self.skewed, self.clock_was_wrong = CHANCE.choice(list(members.ports)), False
+        # For each process: the count that its listings must reach to have seen the last lifecycle deletion.
+        self.checks_needed = {}
+        began = now()
+        set_clock("+0")
+        assert all(member.await_ready() for member in [self.start(name) for name in members.ports])
+        self.await_archived()
+        self.folder = Path(members.directory("m1"), "member/LIFE").read_text().strip()
+        self.note(int(self.call("kv/range", {"key": "AA=="})["header"]["revision"]), began)
+
+    def run(self):
+        troubles = (self.kill, self.kill, self.move_leader, self.change_weather, self.compact, self.jump_clock)
+        troubles += (self.change_key, self.lifecycle, self.restart_in_outage)
+        for step in range(1, OPTIONS.steps + 1):
+            for trouble in CHANCE.sample(troubles, CHANCE.randrange(1, 4)):
+                counts[trouble.__name__] += 1
+                trouble()
             for _ in range(CHANCE.randrange(5, 25)):
                 self.write()
-        self.revive()
-        weather.share = 0
+            if step % 5 == 0:
+                self.audit()
+        self.heal()
         self.write()
-        for member in members.all.values():
+        self.await_archived()
+        wait_until("the members have listed the archive", self.have_listed, 120)
+        self.await_archived()
+        self.members.stop(*self.members.all, kill=True)
+        self.ended = time.time()
+
+    def start(self, name):
+        self.key_of[name] = self.key
+        flags = {
+            "--wal-archive-recipients-file": f"{work}/{self.key}.pub",
+            "--wal-archive-retention": f"{RETENTION_SECONDS * self.expires}s",
+        }
+        return self.members.start(name, flags, env=ENV | (clock_from(f"{work}/clock") if name == self.skewed else {}))
+
+    def running(self):
+        return [member for name, member in self.members.all.items() if name != self.down]
+
+    def await_archived(self):
+        for member in self.running():
             wait_until("it has caught up", lambda it=member: "header" in it.call("/v3/kv/range", {"key": "AA=="}))
             await_archived(member)
-        for member in members.all.values():
-            member.end(kill=True)
-        self.ended = time.time()
 
     def call(self, method, request, done=lambda answer: "header" in answer):
         answers = [{}]
@@ -104,6 +145,7 @@ class Life:
     def note(self, revision, asked_at):
         self.hashes[revision].add(self.call("maintenance/hashkv", {"revision": revision})["hash"])
         self.asked_at.setdefault(revision, asked_at)
+        self.answered_at.setdefault(revision, time.time())
 
     def write(self):
         asked_at = now()
@@ -127,7 +169,7 @@ class Life:
 
     def revive(self):
         if self.down:
-            assert self.members.restart(self.down).await_ready(), self.members.all[self.down].log()
+            assert self.start(self.down).await_ready(), self.members.all[self.down].log()
         self.down = None
 
     def kill(self):
@@ -148,31 +190,143 @@ class Life:
         self.weather.faults = CHANCE.sample(("delay", "cut", 500, 503, 403), CHANCE.randrange(1, 6))
         self.weather.share = CHANCE.choice((0, 0.1, 0.3, 1))
 
+    def restart(self, name):
+        self.revive()
+        self.members.stop(name, kill=True)
+        self.down = name
+        self.revive()
 
-def ctl(*arguments):
+    def restart_in_outage(self):
+        self.weather.faults, self.weather.share = (CHANCE.choice((503, 403)),), 1
+        for name in CHANCE.sample(list(self.members.all), CHANCE.choice((1, 3))):
+            self.write()
+            self.restart(name)
+        self.weather.share = CHANCE.choice((0, 0, 1))
+
+    def jump_clock(self):
+        """The store refuses a member whose clock is off by more than 15 minutes."""
+        self.clock_was_wrong = True
+        set_clock(CHANCE.choice(("+60", "-60", "+600", "-600", "+365d", "-365d")))
+
+    def change_key(self):
+        """The other members get the key at their next start."""
+        self.key = new_key()
+        self.restart(CHANCE.choice(list(self.members.all)))
+
+    def lifecycle(self):
+        keys = store.keys(f"etcd/{self.folder}/")
+        oldest = keys[: int(CHANCE.random() * len(keys))]
+        for key in CHANCE.choice((keys, oldest, oldest, [key for key in keys if ".db." in key])):
+            store.delete(key)
+        for member in self.running():
+            is_listing = metric(member, "etcdpp_archive_check_pending_seconds") > 0
+            self.checks_needed[member] = metric(member, "etcdpp_archive_checks_total") + 1 + is_listing
+
+    def heal(self):
+        self.weather.share = 0
+        set_clock("+0")
+        self.revive()
+        for name in self.members.all:
+            if self.key_of[name] != self.key:
+                self.restart(name)
+
+    def have_listed(self):
+        return all(metric(it, "etcdpp_archive_checks_total") >= self.checks_needed.get(it, 1) for it in self.running())
+
+    def is_called_current(self):
+        return self.have_listed() and not any(
+            it["id"].startswith("archive-") for it in self.members.report()["problems"]
+        )
+
+    def audit(self):
+        """Tries the rule amid the troubles. Once they are over, the archive must become current, and lack nothing."""
+        if self.weather.share > 0:
+            time.sleep(OPTIONS.audit_delay)
+        asked = time.time()
+        if self.is_called_current():
+            counts["audits: current amid troubles"] += 1
+            old = [revision for revision, when in self.answered_at.items() if when < asked - 10]
+            self.restore_latest(max(old, default=0))
+        self.heal()
+        wait_until("the archive becomes current", self.is_called_current, 120, self.members.report)
+        self.await_archived()
+        counts["audits: current after troubles"] += 1
+        self.restore_latest(max(self.hashes))
+
+    def restore_latest(self, min_revision):
+        # The short retention must not overtake a restore on a slow machine.
+        self.weather.locked = True
+        key = next(key for name, key in self.key_of.items() if name != self.down)
+        wish = ("--latest", "--bump-revision=0", f"--identity={key}", "--data-dir=found")
+        told = ctl("restore", archive, "--timeline", self.folder, *wish, env=store.env)
+        self.weather.locked = False
+        if check("a current archive restores with the present key", isinstance(told, dict), told):
+            check(f"it has revision {min_revision}", told["revision"] >= min_revision, told)
+            self.check_found(told["revision"], told)
+
+    def check_found(self, revision, told):
+        found = ctl("hashkv", "found")
+        is_exact = found["hashRevision"] == revision and found["hash"] in self.hashes[revision]
+        check(f"revision {revision} is exact", is_exact, (found, told))
+        shutil.rmtree(Path(work, "found"))
+
+
+def set_clock(offset):
+    Path(work, "clock.new").write_text(offset)
+    Path(work, "clock.new").replace(Path(work, "clock"))
+
+
+def new_key():
+    """Also adds it to the file `keys`."""
+    counts["keys"] += 1
+    key = f"key{counts['keys']}"
+    command = f"age-keygen 2>/dev/null | tee -a {key} keys | age-keygen -y > {key}.pub"
+    subprocess.run(command, shell=True, cwd=work, check=True)
+    return key
+
+
+def ctl(*arguments, env=ENV):
     command = [OPTIONS.ctl, *map(str, arguments), "-w", "json"]
-    done = subprocess.run(command, capture_output=True, text=True, env=ENV, cwd=work, timeout=300, check=False)
+    done = subprocess.run(command, capture_output=True, text=True, env=env, cwd=work, timeout=300, check=False)
     return json.loads(done.stdout) if done.returncode == 0 else done.stderr
 
 
 def damage(folder):
-    """Changes, cuts or removes some neighbouring objects, and returns what they were."""
+    """Changes, cuts, removes or blocks some neighbouring objects, and returns what they were."""
     keys = store.keys(f"etcd/{folder}/")
     first = CHANCE.randrange(len(keys))
     whole = {key: store.get(key) for key in keys[first : min(first + CHANCE.choice((1, 8)), len(keys) - 1)]}
     for key, body in whole.items():
+        if CHANCE.random() < 0.4:
+            proxy.rule.unreadable[key] = CHANCE.choice((403, 500, 503))
+            continue
         at = CHANCE.randrange(len(body))
         broken = CHANCE.choice((None, body[:at], body[:at] + bytes([body[at] ^ 4]) + body[at + 1 :]))
         store.delete(key) if broken is None else store.put(key, broken)
     return whole
 
 
-def restore(life, listed, folder):
-    revision, moment = CHANCE.choice(list(life.hashes)), CHANCE.choice(life.times)
+def can_reach(keys, wanted):
+    """Whether these objects are enough for a revision, judged by their names."""
+    starts = [(0, 1)] + [moment_of(key)[1:] for key in keys if ".db." in key]
+    reached, revision = max(start for start in starts if start[1] < wanted or start[0] == 0)
+    for key in (key for key in keys if ".wal." in key):
+        if int(key.split("-")[-4]) <= reached < moment_of(key)[1]:
+            reached, revision = moment_of(key)[1:]
+    return reached > 0 and revision >= wanted
+
+
+def restore(timeline, listed):
+    # Retention and lifecycle rules leave little of the past, so most restores aim at what is left.
+    first = listed["reachable"][0]["first"] if CHANCE.random() < 0.85 else min(timeline.hashes)
+    revision = CHANCE.choice([it for it in timeline.hashes if it >= first])
+    moment = CHANCE.choice([it for it in timeline.times if it >= timeline.asked_at[first]])
     wish = CHANCE.choice([("--to-revision", revision), ("--to-time", moment)] * 3 + [("--latest", "--bump-revision=0")])
-    revision = max(life.hashes) if wish[0] == "--latest" else revision
-    damaged = damage(folder) if CHANCE.random() < 0.25 else {}
-    told = ctl("restore", archive, "--life", listed["life"], "--identity=key", "--data-dir=found", *wish)
+    revision = max(timeline.hashes) if wish[0] == "--latest" else revision
+    damaged = damage(timeline.folder) if CHANCE.random() < 0.25 else {}
+    flags = ("--timeline", timeline.folder, "--identity=keys", "--data-dir=found", "--store-timeout=2s")
+    told = ctl("restore", archive, *flags, *wish, env=ENV | {"AWS_MAX_ATTEMPTS": "4"})
+    proxy.rule.unreadable.clear()
     for key, body in damaged.items():
         store.put(key, body)
     if isinstance(told, str):
@@ -181,65 +335,74 @@ def restore(life, listed, folder):
             (moment, "firstTime", "lastTime") if wish[0] == "--to-time" else (revision, "first", "last")
         )
         promised = any(it[first] <= wanted <= it[last] for it in listed["reachable"])
-        check(f"{wish} is refused only if it is lost", damaged or not promised, (told, listed))
+        if wish[0] == "--to-time":
+            promised = promised and not damaged and not timeline.clock_was_wrong
+        elif damaged:
+            promised = can_reach(
+                [key for key in store.keys(f"etcd/{timeline.folder}/") if key not in damaged], revision
+            )
+        check(f"{wish} is refused only if it is lost", not promised, (told, listed))
         return check(
             f"{wish}: the gap is named", any(it in told for it in ("missing", "before them", "cannot be used")), told
         )
     counts["restores: exact"] += 1
     if wish[0] == "--to-time":
         revision = told["revision"]
-        check(f"{wish} has no later write", life.asked_at[revision] <= moment, told)
-    found = ctl("hashkv", "found")
-    check(
-        f"{wish} is exact", found["hashRevision"] == revision and found["hash"] in life.hashes[revision], (found, told)
-    )
-    return shutil.rmtree(Path(work, "found"))
+        warns = timeline.clock_was_wrong and "clock" in str(told)
+        counts["restores: too late, with a warning"] += timeline.asked_at[revision] > moment
+        check(f"{wish} has no later write, or warns", timeline.asked_at[revision] <= moment or warns, told)
+    return timeline.check_found(revision, told)
 
 
-def live(members, weather):
-    lives, earlier = [], {}
-    cluster = ",".join(f"{name}=http://127.0.0.1:{it.peer_port}" for name, it in members.all.items())
-    for number in range(OPTIONS.lives):
-        if number > 0:
-            members.flags |= {
-                "--initial-cluster": cluster,
-                "--wal-archive-retention": f"{RETENTION_SECONDS * (number % 2)}s",
-            }
-            for name in members.all:
-                shutil.rmtree(members.directory(name))
-            assert all(member.await_ready() for member in [members.restart(name) for name in members.all])
-        for member in members.all.values():
-            await_archived(member)
+def restore_cluster(members, timeline):
+    def restore_member(name):
+        source = (archive, "--timeline", timeline.folder, f"--identity={timeline.key}", "--latest", "--bump-revision=0")
+        peers = ("--initial-cluster", members.initial(), "--initial-advertise-peer-urls", members.peer_url(name))
+        told = ctl("restore", *source, "--name", name, "--data-dir", members.directory(name), *peers)
+        assert isinstance(told, dict), told
+        return told["revision"]
+
+    with ThreadPoolExecutor() as pool:
+        check_equal("the cluster is restored", set(pool.map(restore_member, members.ports)), {max(timeline.hashes)})
+
+
+def run_timelines(members, weather):
+    timelines = []
+    for number in range(OPTIONS.timelines):
+        if number % 3 != 0:
+            restore_cluster(members, timelines[-1])
+        timeline = Timeline(members, weather, number % 2 == 1)
         weather.changed.clear()
-        lives.append(Life(members, weather, number % 2 == 1))
-        check(
-            "a life changes only its own folder",
-            len(weather.changed) == 1 and not weather.changed & set(earlier),
-            weather.changed,
-        )
-        earlier |= dict.fromkeys(weather.changed)
-    return lives, list(earlier)
+        weather.deleted_at.clear()
+        timeline.run()
+        check("a timeline has a new folder", timeline.folder not in [it.folder for it in timelines])
+        check_equal("it changes no other folder", weather.changed, {timeline.folder})
+        for key, when in weather.deleted_at.items():
+            age = when - datetime.fromisoformat(timeline.asked_at[moment_of(key)[2]]).timestamp()
+            check("members delete nothing that is younger than the retention", age >= RETENTION_SECONDS, key)
+        counts["deleted by members"] += len(weather.deleted_at)
+        timelines.append(timeline)
+        for name in members.ports:
+            shutil.rmtree(members.directory(name))
+    return timelines
 
 
 def main(weather):
-    subprocess.run("age-keygen -o key 2>/dev/null && age-keygen -y key > recipients", shell=True, cwd=work, check=True)
     for key in FOREIGN:
         store.put(key, key.encode())
-    flags = {
-        "--wal-archive": archive,
-        "--wal-archive-interval": "200ms",
-        "--wal-archive-recipients-file": f"{work}/recipients",
-    }
+    flags = {"--wal-archive": archive, "--wal-archive-interval": "200ms"}
     flags |= {"--snapshot-count": 40, "--snapshot-catchup-entries": 5, "--self-repair-interval": "0s"}
-    with Members(OPTIONS.ctl, OPTIONS.server, flags=flags) as members:
-        lives, folders = live(members, weather)
-    known = list(zip(lives, ctl("archive", "list", archive)["lives"], folders, strict=True))
-    for life, listed, _ in known:
+    with Members(OPTIONS.ctl, OPTIONS.server, flags=flags, start=False) as members:
+        timelines = run_timelines(members, weather)
+    by_id = {listed["life"]: listed for listed in ctl("archive", "list", archive)["lives"]}
+    known, folders = [(it, by_id[it.folder[-16:]]) for it in timelines], [it.folder for it in timelines]
+    for timeline, listed in known:
         counts["gaps"] += len(listed["gaps"])
         first = listed["reachable"][0]["first"]
-        check_equal("the newest state is there", listed["reachable"][-1]["last"], max(life.hashes))
-        age = life.ended - datetime.fromisoformat(life.asked_at[first]).timestamp()
-        check("only what has expired is gone", first == 1 or (life.expires and age >= RETENTION_SECONDS), listed)
+        check_equal("the newest state is there", listed["reachable"][-1]["last"], max(timeline.hashes))
+        age = timeline.ended - datetime.fromisoformat(timeline.asked_at[first]).timestamp()
+        may_be_gone = timeline.checks_needed or (timeline.expires and age >= RETENTION_SECONDS)
+        check("only what has expired is gone", first == min(timeline.hashes) or may_be_gone, listed)
     weather.faults, weather.share = ("delay", "cut", 500, 503), 0.03
     for _ in range(OPTIONS.restores):
         restore(*CHANCE.choice(known))

@@ -44,6 +44,9 @@ SEARCH_TERMS = {
 PUBLISHED_LINKS = {
     "docs/operations/backup.md",
     "docs/operations/backup.md#if-archiving-falls-behind",
+    "docs/operations/backup.md#if-the-archive-cannot-be-restored",
+    "docs/operations/backup.md#changing-the-encryption-key",
+    "docs/operations/backup.md#retention",
     "docs/operations/monitoring.md",
     "docs/operations/repair.md#the-scrub",
     "docs/operations/security.md",

@@ -84,6 +84,15 @@ CASES = {
     "ArchiveBehind": (5, {"etcdpp_archive_lag_seconds": turns(5, 90), "etcdpp_archive_interval_seconds": turns(5, 5)}),
     "ArchiveLags": (60, {"etcdpp_archive_waiting_segments": turns(0, 1)}),
     "ArchiveFails": (15, {"etcdpp_archive_failures_total": rises(10)}),
+    "ArchiveUnrestorable": (15, {"etcdpp_archive_unrestorable": turns(0, 1)}),
+    "ArchiveEncryptionDiffers": (
+        60,
+        {
+            'etcdpp_archive_encryption_info{recipients="none"}': turns(1, 1),
+            'etcdpp_archive_encryption_info{recipients="0123abcd"}': turns("_", 1),
+        },
+    ),
+    "ArchiveCleanupFails": (60, {"etcdpp_archive_cleanup_failures_total": rises(10)}),
     "ArchiveHasGap": (0, {"etcdpp_archive_gaps_total": turns(0, 1)}),
     "CertificateExpiresSoon": (1, {EXPIRY: f"{30 * DAY + 7200}x240"}),
     "CertificateExpires": (0, {EXPIRY: turns(31 * DAY, 6 * DAY)}),

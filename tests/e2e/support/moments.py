@@ -3,6 +3,7 @@
 import datetime
 import glob
 import os
+import sys
 import time
 
 from member import wait_until
@@ -25,6 +26,20 @@ def moment_of(name):
     """(time, index, revision)"""
     index, revision, when = os.path.basename(name).split("-")[:3]
     return rfc3339(datetime.datetime.fromisoformat(when)), int(index), int(revision)
+
+
+def clock_from(path):
+    """The variables that shift a process's wall clock by the offset in a file, such as "+60" or "-2d"."""
+    libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+    if not libraries:
+        print("SKIPPED: the tests with wrong clocks, because libfaketime is not installed", flush=True)
+        sys.exit(77)
+    return {
+        "LD_PRELOAD": libraries[0],
+        "FAKETIME_TIMESTAMP_FILE": str(path),
+        "FAKETIME_CACHE_DURATION": "1",
+        "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+    }
 
 
 def now():
