@@ -57,6 +57,8 @@ std::optional<base::Error> shortfall_for(const Goal& goal, const PastSources& so
   } else if (!reachable.empty()) {
     text += " An older database or snapshot is missing, or an archive that reaches further back.";
   }
+  if (objects::is_in_bucket(sources.reader.address(*sources.timeline)) && sources.reader.faults().empty())
+    text += " In a bucket with versioning, --include-deleted also reads deleted objects.";
   if (nearest)
     text += fmt::format(" Name the data directory of a member too, or use --to-revision {}", nearest->revision);
   if (nearest && goal.bump_above != nullptr) text += " " + goal.bump_above->bump_flags(nearest->revision);

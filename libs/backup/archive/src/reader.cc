@@ -27,10 +27,10 @@ constexpr unsigned kMaxRefusals = 64;
 /// is a choice, it avoids the members of `rejected`, because their other objects often fail for the same reason.
 std::vector<FetchJob> plan_chunks(const Catalog& catalog, FetchJob start, std::uint64_t last_index,
                                   const std::vector<Item>& rejected) {
-  std::set<std::pair<std::size_t, std::uint64_t>> suspects;
-  for (const Item& item : rejected) suspects.emplace(item.store, item.member_id);
+  std::set<std::tuple<std::size_t, std::uint64_t, KeyId>> suspects;
+  for (const Item& item : rejected) suspects.emplace(item.store, item.member_id, key_of(item));
   const auto rank = [&suspects](const Item* item) {
-    return std::tuple(!suspects.contains({item->store, item->member_id}), item->end.index, item);
+    return std::tuple(!suspects.contains({item->store, item->member_id, key_of(*item)}), item->end.index, item);
   };
   std::vector<const Item*> chunks, candidates;
   for (const Item& item : catalog.items)
@@ -258,8 +258,12 @@ base::Result<PointInTime> Reader::around(Catalog& catalog, std::int64_t time, co
       return !item.is_chunk() || first == point.consulted.end() || *first > std::pair(item.member_id, item.end.index);
     });
     if (needed.empty()) {
-      // A new cluster is empty from the start of its timeline until its first record.
-      if (!point.before && !starts.empty() && starts.front().wall_milliseconds <= time) point.before = starts.front();
+      // Nothing before the first starting point can be restored, so within the usual jitter that point is taken. For a
+      // new cluster, it is the empty state from the start of the timeline until the first record.
+      const bool has_started = !starts.empty() && starts.front().wall_milliseconds <= time;
+      if (has_started && !point.before) point.before = starts.front();
+      if (has_started && point.uncertainty.empty() && point.before->index < starts.front().index)
+        point.before = starts.front();
       return point;
     }
     ETCDPP_TRY(transfer.fetch_each(std::vector<Item>(needed.begin(), needed.end()), add_records));

@@ -10,6 +10,7 @@
 #include <etcdpp/objects/errc.h>
 
 #include "answers.h"
+#include "availability.h"
 #include "credential_process.h"
 #include "credentials.h"
 #include "settings.h"
@@ -72,6 +73,35 @@ TEST_CASE("s3: the bucket is in the host name or in the path") {
   CHECK(where("https://example.com:443/s3", "r", kVirtual, "b") == "https://b.example.com:443 b.example.com/s3");
   for (const char* bad : {"example.com", "http://", "http://a:b@c", "http://a:0", "http://a:65536", "http://a/?b"})
     CHECK_FALSE(parse_endpoint(bad));
+}
+
+TEST_CASE("s3: a restore waits out each outage of a server that has responded, and reports it") {
+  using std::chrono::seconds;
+  int warnings = 0;
+  const StoreOptions options{.warn = [&warnings](const std::string&) { ++warnings; }, .outage_timeout = seconds(600)};
+  const base::Error down(Errc::kUnavailable, "down");
+  Availability availability;
+  base::Instant now{};
+  CHECK(availability.keep_waiting(down, options, now).error().code == Errc::kUnavailable);
+  for (int outage = 0; outage < 2; ++outage) {
+    availability.note_progress();
+    for (int second = 0; second < 600; ++second) REQUIRE(availability.keep_waiting(down, options, now += seconds(1)));
+  }
+  CHECK(warnings == 2 * 600 / 15);
+  CHECK(availability.keep_waiting(down, options, now + seconds(1)).error().code == Errc::kOutage);
+}
+
+TEST_CASE("s3: a listing of versions skips delete markers, and continues within a key") {
+  const auto document = parse_xml(
+      "<L><EncodingType>url</EncodingType><IsTruncated>true</IsTruncated><NextKeyMarker>a%2Bb</NextKeyMarker>"
+      "<NextVersionIdMarker>1</NextVersionIdMarker><DeleteMarker><Key>a%2Bb</Key></DeleteMarker><Version><Key>a%2Bb"
+      "</Key><VersionId>1</VersionId><Size>3</Size><LastModified>1970-01-01T00:00:02.000Z</LastModified></Version></"
+      "L>");
+  const ListPage page = read_list_page(document.value()).value();
+  REQUIRE(page.objects.size() == 1);
+  CHECK(page.objects[0].version == "1");
+  CHECK(page.objects[0].object.modified_milliseconds.value() == 2000);
+  CHECK(query_text(page.next) == "key-marker=a%2Bb&version-id-marker=1");
 }
 
 TEST_CASE("s3: a malformed address is not repeated") {
