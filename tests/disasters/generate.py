@@ -23,12 +23,11 @@ import sys
 import tempfile
 import time
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "e2e" / "support"))
 from judge import Trial, random_directories
+from member import ENV, free_port
 from stories import STORIES
 from world import World, Wrong
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
-from sides.servers import free_port
 
 NAMES = [f"m{n}" for n in range(1, 6)]
 # The printed start commands use these ports for clients.
@@ -44,7 +43,7 @@ class Site:
         self.peer_ports = {name: (free_port(), free_port()) for name in NAMES}
         self.new_peer_ports = [free_port() for _ in range(3)]
         self.new_host = "127.{}.{}.1".format(*divmod(self.new_peer_ports[0], 256))
-        self.env = {name: value for name, value in os.environ.items() if not name.startswith(("ETCD_", "ETCDCTL_"))} | {
+        self.env = ENV | {
             "PATH": f"{programs}{os.pathsep}{os.environ['PATH']}",
             "ETCD_HEARTBEAT_INTERVAL": str(heartbeat),
             "ETCD_ELECTION_TIMEOUT": str(5 * heartbeat),

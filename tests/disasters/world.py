@@ -135,7 +135,7 @@ class World:
         self.names = [f"m{n}" for n in range(1, (size or rng.choice([1, 3, 3, 3, 3, 3, 3, 5])) + 1)]
         # With few entries, a member that lags gets a snapshot, and its log a gap. A story must not depend on that.
         self.catch_up = 1000 if size else rng.choice([2, 1000])
-        self.relay = Relay({name: site.peer_ports[name] for name in self.names})
+        self.relays = {name: Relay(*site.peer_ports[name]) for name in self.names}
         self.cluster = Cluster(len(self.names))
         self.clusters = [self.cluster]
         for name in self.names:
@@ -146,7 +146,8 @@ class World:
 
     def __exit__(self, *_):
         self.kill(*self.running)
-        self.relay.close()
+        for relay in self.relays.values():
+            relay.close()
 
     # --- members ---
 
@@ -206,7 +207,6 @@ class World:
 
     def heal(self):
         self.isolated = None
-        self.relay.heal()
 
     def start_majority(self, everybody=False):
         """Returns false if too few directories are left."""
@@ -318,7 +318,8 @@ class World:
         status = call(self.address(self.reachable()[0]), "/v3/maintenance/status", {}) or {}
         ids = {name: files.member_id(directory.path) for name, directory in self.cluster.members.items()}
         self.isolated = name = max(ids, key=lambda each: ids[each] == int(status.get("leader", 0)))
-        self.relay.isolate(name, ids[name])
+        for target, relay in self.relays.items():
+            relay.blocks = lambda sender, target=target: self.isolated and (target == name or sender == ids[name])
         for _ in range(2):
             self.put(name, 0.01)
         return f"the leader {name} is cut off with two writes; {self.write()}"

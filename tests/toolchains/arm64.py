@@ -80,24 +80,14 @@ def check_values(member: Member, values: dict[str, str]) -> None:
     check("all values are there", said == "".join(f"{key}\n{values[key]}\n" for key in sorted(values)), said[:300])
 
 
-class MixedCluster(Members):
-    """Only m1 runs the given server."""
-
-    def __init__(self, server: Path) -> None:
-        self.first_server = server
-        super().__init__(NATIVE / "etcdppctl", None, flags={"--election-timeout": 5000})
-
-    def start(self, name: str, flags: dict[str, str], peer_port: int) -> Member:
-        self.server = self.first_server if name == "m1" else NATIVE / "etcdppd"
-        return super().start(name, flags, peer_port)
-
-    def agrees(self) -> bool:
-        code, said, _ = self.run(self.ctl, "endpoint", "hashkv", "-w", "json")
-        return code == 0 and len({entry["HashKV"]["hash"] for entry in json.loads(said)}) == 1
+def hashes_agree(cluster: Members) -> bool:
+    code, said, _ = cluster.run(cluster.ctl, "endpoint", "hashkv", "-w", "json")
+    return code == 0 and len({entry["HashKV"]["hash"] for entry in json.loads(said)}) == 1
 
 
 def mixed_cluster(programs: Path) -> None:
-    with MixedCluster(programs / "etcdppd") as cluster:
+    flags, servers = {"--election-timeout": 5000}, {"m1": programs / "etcdppd"}
+    with Members(NATIVE / "etcdppctl", NATIVE / "etcdppd", flags=flags, servers=servers) as cluster:
         values = {}
         for leader in [status["header"]["member_id"] for status in cluster.status()]:
             cluster.run(cluster.ctl, "move-leader", f"{leader:x}")
@@ -107,7 +97,7 @@ def mixed_cluster(programs: Path) -> None:
         check_equal("the number of values", len(values), 9 * len(VALUE_SIZES))
         for member in cluster.all.values():
             check_values(member, values)
-        wait_until("the hashes are equal", cluster.agrees)
+        wait_until("the hashes are equal", lambda: hashes_agree(cluster))
 
 
 def move_directory(data: Path, route: list[Path], cannot_grow: Path) -> None:

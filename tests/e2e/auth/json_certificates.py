@@ -43,11 +43,8 @@ class Client:
 
 
 def restart(members, flags):
-    old = members.all["m1"]
-    old.end()
-    member = members.start("m1", old.port, old.peer_port, flags)
-    member.ready = member.await_ready()
-    return member.must_be_ready()
+    members.stop("m1")
+    return members.start("m1", flags).must_be_ready()
 
 
 def turn_auth_on(members):

@@ -46,12 +46,9 @@ def names_in(directory):
     return sorted(os.listdir(Path(directory, "member")))
 
 
-class Mixed(Members):
-    def start(self, name, flags, peer_port):
-        etcd = os.path.join(tools, "etcd") if (tools := etcd_tools()) else SERVER
-        self.server = {"m1": SERVER, "m2": etcd, "m3": os.environ.get("OLD_ETCDPPD", SERVER)}[name]
-        audit = {"--audit-log": os.path.join(self.folder, "audit.log")} if name == "m1" else {}
-        return super().start(name, flags | audit, peer_port)
+class Audited(Members):
+    def own_flags(self, name):
+        return {"--audit-log": os.path.join(self.folder, "audit.log")} if name == "m1" else {}
 
 
 def in_a_cluster(members):
@@ -167,7 +164,8 @@ def alone(folder):
 
 if not etcd_tools():
     print("SKIPPED: a member of etcd, because it cannot be built without Go")
-with Mixed(CTL, SERVER, flags=QUICK_LOGINS) as cluster:
+others = {"m2": f"{tools}/etcd" if (tools := etcd_tools()) else SERVER, "m3": os.environ.get("OLD_ETCDPPD", SERVER)}
+with Audited(CTL, SERVER, flags=QUICK_LOGINS, servers=others) as cluster:
     in_a_cluster(cluster)
 with tempfile.TemporaryDirectory(prefix="etcdpp-reset-root-") as temporary:
     alone(temporary)

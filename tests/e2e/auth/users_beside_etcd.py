@@ -87,7 +87,8 @@ class Requests:
 class Mixed(TlsMembers):
     def __init__(self, options, tools):
         self.options, self.tools = options, tools
-        super().__init__(options.etcdppctl, options.etcdppd, flags=FLAGS)
+        etcd = options.etcd or os.path.join(tools, "etcd")
+        super().__init__(options.etcdppctl, options.etcdppd, flags=FLAGS, servers={"m1": etcd})
         # The gateway refuses a certificate with a common name as soon as authentication is on.
         self.context = client_context(self.ca, self.ca.issue("gateway", subject="/O=tests", usage="clientAuth"))
         self.root = self.ca.issue("root", usage="clientAuth")
@@ -97,34 +98,16 @@ class Mixed(TlsMembers):
         self.requests = Requests(options.seed, is_37=not options.etcd)
         self.verdicts = collections.Counter()
 
-    def start(self, name, port, peer_port, flags=()):
-        self.server = (self.options.etcd or os.path.join(self.tools, "etcd")) if name == "m1" else self.options.etcdppd
-        return super().start(name, port, peer_port, flags)
-
-    def restart(self, name):
-        member = self.start(name, self.all[name].port, self.all[name].peer_port)
-        member.ready = member.await_ready()
-        return member.must_be_ready()
-
     def etcdctl(self, member, *words):
         """As root, by the common name of the certificate."""
         command = [os.path.join(self.tools, "etcdctl"), f"--endpoints=https://127.0.0.1:{member.port}"]
         command += ["--dial-timeout=60s", "--command-timeout=60s", *ctl_flags(self.ca, self.root), *words]
         return subprocess.run(command, capture_output=True, env=ENV, text=True, check=False)
 
-    def status(self, member):
+    def call(self, member, path, request):
         if not hasattr(self, "users"):
-            return super().status(member)
-        return {"header": {"member_id": 0}} | self.users.call(member, "root", "maintenance/status", {})
-
-    def lead(self, name):
-        def leads():
-            if (leader := self.leader()) and leader != name:
-                target = {"targetID": self.status(self.all[name])["header"]["member_id"]}
-                self.users.call(self.all[leader], "root", "maintenance/transfer-leadership", target)
-            return leader == name
-
-        wait_until(f"{name} leads", leads, 120)
+            return super().call(member, path, request)
+        return self.users.call(member, "root", path.removeprefix("/v3/"), request)
 
     def send(self, names):
         for _ in range(self.options.requests):
@@ -145,18 +128,18 @@ class Mixed(TlsMembers):
 
     def play(self, number):
         behind, leader, program = ("m1", "m2", "etcd") if number % 2 else ("m2", "m1", "etcdpp")
-        self.lead(leader)
+        self.make_leader(leader)
         self.all[behind].end(kill=True)
         self.send([leader, "m3"])
         # After a start, etcd keeps its log until it has applied many more entries.
         for count in range(110):
             self.users.put(self.all[leader], "root", "filler", str(count))
-        log = self.restart(behind).log()
+        log = self.start(behind).must_be_ready().log()
         check(f"round {number}: {program} installs a snapshot", INSTALLED[program] in log, log)
         self.send(sorted(self.all))
         killed = self.requests.pick([behind, "m3"])
         self.all[killed].end(kill=True)
-        self.restart(killed)
+        self.start(killed).must_be_ready()
         expected = self.state_of("m1")
         found = [(name, *part) for name in ("m2", "m3") for part in self.state_of(name).items()]
         return all(check_equal(f"round {number}: {part} of {name}", got, expected[part]) for name, part, got in found)

@@ -20,16 +20,9 @@ if not OLD or not (TOOLS := etcd_tools()):
     print("SKIPPED: this needs etcd, and the etcdppd of the first release (OLD_ETCDPPD)")
     sys.exit(77)
 
-
-class Mixed(Members):
-    def start(self, name, flags, peer_port):
-        self.server = {"m1": os.path.join(TOOLS, "etcd"), "m2": SERVER, "m3": OLD}[name]
-        return super().start(name, flags, peer_port)
-
-
-with Mixed(CTL, SERVER, flags=QUICK_LOGINS) as members:
+with Members(CTL, SERVER, flags=QUICK_LOGINS, servers={"m1": f"{TOOLS}/etcd", "m3": OLD}) as members:
     users, (etcd, new, old) = Users(), members.all.values()
-    old_id = f"{int(old.call('/v3/maintenance/status', {})['header']['member_id']):x}"
+    old_id = f"{members.id_of('m3'):x}"
     for path, request in (("role/add", {"name": "r"}), ("user/add", {"name": "u", "password": "p"})):
         refusal = users.send(new, "auth/" + path, request).get("message", "")
         check(f"{path} is refused, and the old member is named", old_id in refusal and "upgrade" in refusal, refusal)
@@ -45,8 +38,7 @@ with Mixed(CTL, SERVER, flags=QUICK_LOGINS) as members:
     users.add(etcd, "root", "root")
     users.must(etcd, "auth/enable", {})
 
-    members.server = SERVER
-    upgraded = members.restart("m3")
+    upgraded = members.start("m3", server=SERVER)
     check("it continues after its upgrade", upgraded.await_ready(), upgraded.log())
     wait_until("changes pass", lambda: "header" in users.call(new, "root", "auth/role/add", {"name": "s"}), 120)
     check_equal("it checks users", users.put(upgraded, None, "after"), "etcdserver: user name is empty")

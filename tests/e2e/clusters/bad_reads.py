@@ -24,7 +24,7 @@ def clean_scrub_withdraws_the_finding():
         # Without m3, the quorum needs m2, so its repair waits.
         cluster.stop("m3", "m2")
         cluster.serve("m2", flags={"--scrub-interval": "200ms", "--backend-batch-interval": "1h"})
-        member, path = cluster.running["m2"], database(cluster.directory("m2"))
+        member, path = cluster.all["m2"], database(cluster.directory("m2"))
         spoil(path, KEYS[1])
         cluster.await_line("m2", "keeps running until the repair is safe")
         with open(path, "r+b", buffering=0) as file:
@@ -43,7 +43,7 @@ def outage_during_the_start():
         return skip("failing reads", "strace does not work here")
     with LaggingCluster(CTL, SERVER, count=1) as cluster:
         cluster.serve("m1")
-        put(cluster.running["m1"], *KEYS)
+        put(cluster.all["m1"], *KEYS)
         cluster.stop("m1")
         # All reads of the database fail until the tracer ends.
         faults = "-e inject=pread64:error=EIO -e trace=pread64"
@@ -66,10 +66,10 @@ def corrupt_donor():
     with LaggingCluster(CTL, SERVER) as cluster:
         cluster.fill(SHORT_WAL)
         cluster.stop("m3")
-        put(cluster.running["m1"], *[KEYS[-1]] * 100)
+        put(cluster.all["m1"], *[KEYS[-1]] * 100)
         cluster.stop("m1")
         cluster.serve("m1", flags=SHORT_WAL | {"--self-repair": "off", "--election-timeout": 3000})
-        donor = cluster.running["m1"]
+        donor = cluster.all["m1"]
         cluster.make_leader("m1")
         spoil(database(cluster.directory("m1")), KEYS[1])
         cluster.serve("m3", flags=SHORT_WAL)

@@ -8,7 +8,7 @@ import os
 import sys
 
 from etcd_tools import etcd_tools
-from member import Member, check, check_equal, end, wait_until
+from member import check, check_equal, end, wait_until
 from members import Members
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -22,21 +22,11 @@ REFUSED = {
     "role revoke-permission none a": "role name not found",
 }
 
-
-class Mixed(Members):
-    """m1 is etcd."""
-
-    def start(self, name, flags, peer_port):
-        server = os.path.join(TOOLS, "etcd") if name == "m1" else self.server
-        flags = {"--name": name} | flags
-        return Member(CTL, server, self.directory(name), flags, peer_port=peer_port, own_peer_url=True, wait=False)
-
-
 TOOLS = etcd_tools()
 if TOOLS is None:
     print("SKIPPED: etcd cannot be built without Go")
     sys.exit(77)
-with Mixed(CTL, SERVER) as members:
+with Members(CTL, SERVER, servers={"m1": f"{TOOLS}/etcd"}) as members:
     for request, verdict in REFUSED.items():
         code, _, err = members.run(os.path.join(TOOLS, "etcdctl"), *request.split(), endpoints=members.endpoints[:1])
         check(f"etcd refuses {request}", code != 0 and verdict in err, err)

@@ -8,7 +8,7 @@ import socket
 import sys
 
 from member import ENV, check, end, free_port
-from planned_cluster import PlannedCluster
+from members import Members
 
 CTL, SERVER = sys.argv[1:3]
 
@@ -30,7 +30,7 @@ def hear_until(systemd, words):
     return "\n".join(heard)
 
 
-with PlannedCluster(CTL, SERVER) as three, PlannedCluster(CTL, SERVER, count=1) as lonely:
+with Members(CTL, SERVER, start=False) as three, Members(CTL, SERVER, count=1, start=False) as lonely:
     registry = {
         "--initial-cluster": None,
         "--discovery-token": "t",

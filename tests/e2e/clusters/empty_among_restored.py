@@ -9,7 +9,7 @@ import os
 
 from etcd_tools import etcd_tools
 from member import check, check_equal, wait_until
-from planned_cluster import PlannedCluster
+from members import Members
 from robustness import CTL, SERVER, WORK, Server, fresh, run, skip
 
 # Such a member would win the first election.
@@ -29,7 +29,7 @@ def snapshot(change):
 
 
 def restored(*names, change=KEY, tool=None):
-    cluster = PlannedCluster(CTL, SERVER)
+    cluster = Members(CTL, SERVER, start=False)
     for name in names:
         cluster.restore(snapshot(change), name, tool)
     return cluster
@@ -39,7 +39,7 @@ def has_data(cluster, name, change=KEY):
     cluster.await_serving(name)
     read = ("get", "precious", "--consistency=s") if change == KEY else ("user", "list")
     answers = []
-    wait_until(f"{name} answers", lambda: answers.append(cluster.running[name].ctl(*read)) or answers[-1][0] == 0)
+    wait_until(f"{name} answers", lambda: answers.append(cluster.all[name].ctl(*read)) or answers[-1][0] == 0)
     check(f"the first answer of {name} has the data", answers[-1][1].startswith("precious\n"), answers)
 
 
@@ -47,10 +47,10 @@ def empty_one_first(change=KEY, server=None, tool=None):
     with restored("m1", "m2", change=change, tool=tool) as cluster:
         cluster.start("m3", EAGER)
         cluster.await_line("m3", "is starting a new election")
-        cluster.running["m3"].end(kill=True)
+        cluster.all["m3"].end(kill=True)
         cluster.start("m3", EAGER)
         for name in ("m1", "m2"):
-            cluster.start(name, PATIENT, server)
+            cluster.start(name, PATIENT, server=server)
         has_data(cluster, "m3", change)
 
 
@@ -107,14 +107,14 @@ def beside_etcd():
 def honest_new_cluster():
     """With these flags, a member drops even the first entries at once."""
     flags = {"--snapshot-count": 1, "--snapshot-catchup-entries": 0}
-    with PlannedCluster(CTL, SERVER) as cluster:
+    with Members(CTL, SERVER, start=False) as cluster:
         cluster.start("m1", flags)
         cluster.await_line("m1", "saved snapshot")
-        cluster.running["m1"].end()
+        cluster.all["m1"].end()
         cluster.start("m1", flags)
         cluster.start("m2", PATIENT)
         cluster.await_serving("m1", "m2")
-        check_equal("two of three take a put", cluster.running["m2"].ctl(*KEY)[0], 0)
+        check_equal("two of three take a put", cluster.all["m2"].ctl(*KEY)[0], 0)
         cluster.start("m3")
         has_data(cluster, "m3")
 

@@ -15,15 +15,13 @@ import http.client
 import itertools
 import json
 import os
-import shutil
-import subprocess
-import tempfile
 import threading
 import time
 
-from member import ENV, Member, check, check_equal, end, free_port, wait_until
-from members import metric
+from member import check, check_equal, end, wait_until
+from members import Members, metric
 from small_disks import Disk, enter_namespace
+from tls_members import get
 
 parser = argparse.ArgumentParser()
 parser.add_argument("ctl")
@@ -40,65 +38,45 @@ NO_SPACE = "database space exceeded"
 ENOUGH, DISK_FULL, RESERVE, NONE = range(4)
 
 
-class Cluster:
+class Cluster(Members):
     """Members on disks of their own. `layout` names the disk that fill() fills: "both" if the log is on that of the
     database, or else "database" or "log"."""
 
     def __init__(self, count, layout, flags=()):
-        self.folder = tempfile.mkdtemp(prefix="etcdpp-full-disks-")
-        self.layout, self.flags, self.user = layout, {"--bcrypt-cost": "4"} | dict(flags), ()
-        self.all, self.disks, self.places = {}, {}, {}
-        peers = {f"m{n}": free_port() for n in range(1, count + 1)}
-        initial = ",".join(f"{name}=http://127.0.0.1:{port}" for name, port in peers.items())
-        for name, port in peers.items():
-            self.add(name, port, {"--initial-cluster": initial})
-        for name in peers:
-            self.await_ready(name)
+        super().__init__(ARGS.ctl, ARGS.server, count, {"--bcrypt-cost": "4"} | dict(flags), start=False)
+        self.layout, self.disks, self.ctl_flags = layout, {}, ["--command-timeout=60s", "--dial-timeout=60s"]
+        self.start_all()
 
-    def add(self, name, peer_port, flags):
-        size = {"both": 200, "database": 70, "log": 260}[self.layout]
-        disk = self.disks[name] = Disk(f"{self.folder}/{name}.disk", size, ARGS.file_system)
-        data = f"{self.folder}/{name}" if self.layout == "log" else f"{disk.path}/data"
-        log = {"both": None, "database": f"{self.folder}/{name}.log", "log": f"{disk.path}/log"}[self.layout]
-        self.places[name] = data, {"--name": name, "--wal-dir": log} | self.flags | flags, free_port(), peer_port
-        self.start(name)
+    def mount_point(self, name):
+        if name not in self.disks:
+            size = {"both": 200, "database": 70, "log": 260}[self.layout]
+            self.disks[name] = Disk(f"{self.folder}/{name}.disk", size, ARGS.file_system)
+        return self.disks[name].path
 
-    def start(self, name):
-        data, flags, port, peer_port = self.places[name]
-        how = {"port": port, "peer_port": peer_port, "own_peer_url": True, "wait": False, "log_folder": self.folder}
-        self.all[name] = Member(ARGS.ctl, ARGS.server, data, flags, **how)
+    def directory(self, name):
+        return super().directory(name) if self.layout == "log" else f"{self.mount_point(name)}/data"
 
-    def await_ready(self, name):
-        member = self.all[name]
-        member.ready = member.await_ready()
-        member.must_be_ready()
-
-    def add_learner(self):
-        port, said = free_port(), []
-        add = ("member", "add", "m4", "--learner", "--peer-urls", f"http://127.0.0.1:{port}")
-        wait_until("a learner is added", lambda: said.append(self.run(*add)) or said[-1][0] == 0)
-        initial = said[-1][1].split('ETCD_INITIAL_CLUSTER="')[1].split('"')[0]
-        self.add("m4", port, {"--initial-cluster": initial, "--initial-cluster-state": "existing"})
-        self.await_ready("m4")
+    def own_flags(self, name):
+        wal = {"both": None, "database": f"{self.folder}/{name}.log", "log": f"{self.mount_point(name)}/log"}
+        return {"--wal-dir": wal[self.layout]}
 
     def voters(self):
         return [name for name in self.all if name != "m4"]
 
-    def run(self, *arguments, at=None, stdin=b"", program=ARGS.ctl):
-        endpoints = ",".join(f"127.0.0.1:{self.all[name].port}" for name in at or self.voters())
-        command = [program, "--endpoints", endpoints, "--command-timeout", "60s", "--dial-timeout", "60s", *self.user]
-        done = subprocess.run([*command, *arguments], input=stdin, capture_output=True, env=ENV, check=False)
-        return done.returncode, (done.stdout + done.stderr).decode(errors="replace")
+    def command(self, *arguments, at=None, stdin=b"", program=ARGS.ctl):
+        endpoints = [f"127.0.0.1:{self.all[name].port}" for name in at or self.voters()]
+        code, out, err = self.run(program, *arguments, endpoints=endpoints, stdin=stdin)
+        return code, out + err
 
     def succeeds(self, what, *arguments, **how):
-        code, text = self.run(*arguments, **how)
+        code, text = self.command(*arguments, **how)
         check(what, code == 0, text)
         return text
 
     def room(self, name):
         return metric(self.all[name], "etcdpp_disk_full")
 
-    def leader(self, among=None):
+    def sole_leader(self, among=None):
         def leaders():
             return [name for name in among or self.all if metric(self.all[name], "etcd_server_is_leader") == 1]
 
@@ -107,10 +85,7 @@ class Cluster:
         return found[-1][0]
 
     def page(self, name, path):
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.all[name].port, timeout=60)) as link:
-            link.request("GET", path)
-            answer = link.getresponse()
-            return answer.status, answer.read().decode()
+        return get(self.all[name].port, None, path)
 
     def watch(self, name):
         link = http.client.HTTPConnection("127.0.0.1", self.all[name].port, timeout=60)
@@ -127,7 +102,7 @@ class Cluster:
                 if condition(refusals):
                     return refusals
                 through = itertools.islice(itertools.cycle(self.voters()), clients) if clients > 1 else [None]
-                answers = pool.map(lambda name: self.run("put", "large", stdin=LARGE, at=name and [name]), through)
+                answers = pool.map(lambda name: self.command("put", "large", stdin=LARGE, at=name and [name]), through)
                 refusals += [text for code, text in answers if code != 0]
         check(what, False, refusals[-3:])
         return refusals
@@ -137,7 +112,7 @@ class Cluster:
             disk.free()
         wait_until(f"{what}: all have room", lambda: all(self.room(name) == ENOUGH for name in self.all), 120)
         for name in self.voters():
-            wait_until(f"{what}: {name} takes puts", lambda name=name: self.run("put", "k", "v", at=[name])[0] == 0)
+            wait_until(f"{what}: {name} takes puts", lambda name=name: self.command("put", "k", "v", at=[name])[0] == 0)
             wait_until(f"{what}: {name} is ready", lambda name=name: self.page(name, "/readyz")[0] == 200)
         written = load.stop()
         hashes = []
@@ -147,9 +122,9 @@ class Cluster:
             detail=lambda: hashes[-1],
         )
         for name in self.all:
-            keys = self.run("get", "--prefix", "load/", "--keys-only", "--consistency=s", at=[name])[1].split()
+            keys = self.command("get", "--prefix", "load/", "--keys-only", "--consistency=s", at=[name])[1].split()
             check(f"{what}: {name} has every acknowledged write", written and written <= set(keys), written - set(keys))
-        check_equal(f"{what}: no alarm", self.run("alarm", "list"), (0, ""))
+        check_equal(f"{what}: no alarm", self.command("alarm", "list"), (0, ""))
 
     @staticmethod
     def hash(member):
@@ -159,15 +134,11 @@ class Cluster:
             answer = json.load(link.getresponse())
         return answer["header"]["revision"], answer["hash"]
 
-    def __enter__(self):
-        return self
-
     def __exit__(self, *_):
         for name, member in self.all.items():
             check(f"{name} has not ended", member.process.poll() is None, member.log())
-            member.end(kill=True)
             self.disks[name].unmount()
-        shutil.rmtree(self.folder)
+        super().__exit__()
 
 
 class Load:
@@ -180,7 +151,7 @@ class Load:
 
     def write(self):
         for number in itertools.count():
-            code, text = self.cluster.run("put", f"load/{number}", "v")
+            code, text = self.cluster.command("put", f"load/{number}", "v")
             if code == 0:
                 self.written.add(f"load/{number}")
             else:
@@ -208,8 +179,9 @@ def one_member(who, layout):
     what = f"{who}, {layout}"
     with Cluster(3, layout, keeping_all_segments(layout)) as cluster:
         if who == "learner":
-            cluster.add_learner()
-        leader = cluster.leader()
+            _, port, flags = cluster.add_learner("m4")
+            cluster.start("m4", flags, port).must_be_ready()
+        leader = cluster.sole_leader()
         full = {"leader": leader, "learner": "m4", "follower": min(set(cluster.voters()) - {leader})}[who]
         others = [name for name in cluster.voters() if name != full]
         for name in others:
@@ -218,7 +190,7 @@ def one_member(who, layout):
         load = Load(cluster)
         cluster.disks[full].fill()
         wait_until(f"{what}: the member notices", lambda: cluster.room(full) >= DISK_FULL)
-        wait_until(f"{what}: another one leads", lambda: cluster.leader() != full)
+        wait_until(f"{what}: another one leads", lambda: cluster.sole_leader() != full)
 
         def stalled(_):
             cluster.disks[full].fill()
@@ -232,7 +204,7 @@ def one_member(who, layout):
         check_equal(f"{what}: alive", cluster.page(full, "/health?exclude=NOSPACE&serializable=true")[0], 200)
         for name in others:
             check_equal(f"{what}: {name} is healthy", cluster.page(name, "/health")[0], 200)
-        report = cluster.run("status")[1]
+        report = cluster.command("status")[1]
         check(f"{what}: status", f"The disk of {full} is full" in report and "member replace" not in report, report)
         if watch:
             check(f"{what}: its watch ends", b"disk of this member is full" in watch.read())
@@ -248,7 +220,7 @@ def clients_go_elsewhere(what, cluster, full, others):
     for program in programs:
         for _ in range(6):
             cluster.succeeds(f"{what}: all endpoints", "put", "k", "v", at=[full, *others], program=program)
-        code, text = cluster.run("put", "k", "v", at=[full], program=program)
+        code, text = cluster.command("put", "k", "v", at=[full], program=program)
         check(f"{what}: one endpoint", code != 0 and "disk of this member is full" in text.splitlines()[-1], text)
 
 
@@ -257,10 +229,10 @@ def no_majority(who, layout):
     with Cluster(1 if who == "only" else 3, layout, keeping_all_segments(layout)) as cluster:
         for command in ("user add root:secret", "user grant-role root root", "auth enable"):
             cluster.succeeds(command, *command.split())
-        cluster.user = ("--user", "root:secret")
+        cluster.ctl_flags += ["--user", "root:secret"]
         lease = cluster.succeeds("a lease", "lease", "grant", "3600").split()[1]
         cluster.succeeds("a key", "put", "doomed", "v")
-        leader = cluster.leader()
+        leader = cluster.sole_leader()
         full = sorted(cluster.all, key=lambda name: name != leader)[: 2 if who == "two" else 3]
         load = Load(cluster)
 
@@ -277,17 +249,16 @@ def no_majority(who, layout):
         fill_up(clients=1)
         for name in cluster.all:
             goes_on_but_for_puts(f"{what}: {name}", cluster, name, lease)
-        check(f"{what}: a deletion", cluster.run("del", "doomed") == (0, "1\n"))
+        check(f"{what}: a deletion", cluster.command("del", "doomed") == (0, "1\n"))
         cluster.succeeds(f"{what}: a backup", "snapshot", "save", f"{cluster.folder}/saved.db", at=[leader])
-        check(f"{what}: status", "make-room" in cluster.run("status")[1])
+        check(f"{what}: status", "make-room" in cluster.command("status")[1])
         logs = "".join(member.log() for member in cluster.all.values())
         check(f"{what}: no put has failed in apply", "failed to apply" not in logs)
 
         for kill in (True, False):
             cluster.all[full[-1]].end(kill=kill)
-            cluster.start(full[-1])
-            cluster.await_ready(full[-1])
-        wait_until(f"{what}: reads after restarts", lambda: cluster.run("get", "k", at=full[-1:])[0] == 0)
+            cluster.start(full[-1]).must_be_ready()
+        wait_until(f"{what}: reads after restarts", lambda: cluster.command("get", "k", at=full[-1:])[0] == 0)
         if layout != "log":
             cluster.succeeds(f"{what}: make-room", "make-room")
             cluster.succeeds(f"{what}: a put after make-room", "put", "k", "v")
@@ -326,7 +297,7 @@ def many_keys(who, layout):
             check(f"{what}: keys", "header" in cluster.all["m1"].call("/v3/kv/txn", {"success": puts}))
         cluster.disks["m1"].fill()
         cluster.write_until(f"{what}: puts are refused", lambda refusals: NO_SPACE in "".join(refusals))
-        code, text = cluster.run("del", "--prefix", "many/")
+        code, text = cluster.command("del", "--prefix", "many/")
         check(f"{what}: all at once", code != 0 and "delete a part of them" in text, text)
         for parts in (("0", "3"), ("3", ":")):
             cluster.succeeds(f"{what}: a part", "del", *(f"many/{digit}" for digit in parts))
@@ -340,11 +311,10 @@ def small_log_disk(who, layout):
     with Cluster(1, layout) as cluster:
         load = Load(cluster)
         cluster.disks["m1"].fill()
-        log = cluster.places["m1"][1]["--wal-dir"]
+        log = cluster.own_flags("m1")["--wal-dir"]
         cluster.write_until(what, lambda _: any(name.startswith(f"{3:016x}-") for name in os.listdir(log)))
         cluster.all["m1"].end(kill=True)
-        cluster.start("m1")
-        cluster.await_ready("m1")
+        cluster.start("m1").must_be_ready()
         cluster.recovers(what, load)
 
 
@@ -352,7 +322,7 @@ def large_snapshot(who, layout):
     """A member that was away waits with the leader's database until that fits."""
     what = f"{who}, {layout}"
     with Cluster(3, layout, {"--snapshot-count": "10", "--snapshot-catchup-entries": "2"}) as cluster:
-        away = min(set(cluster.all) - {cluster.leader()})
+        away = min(set(cluster.all) - {cluster.sole_leader()})
         others = [name for name in cluster.all if name != away]
         cluster.all[away].end(kill=True)
         cluster.disks[away].fill()
@@ -361,12 +331,11 @@ def large_snapshot(who, layout):
             cluster.succeeds(f"{what}: a put", "put", "large", stdin=LARGE, at=others)
         cluster.start(away)
         wait_until(f"{what}: it says why", lambda: "no space for the leader's database" in cluster.all[away].log())
-        leader = cluster.leader(others)
+        leader = cluster.sole_leader(others)
         successor = min(set(others) - {leader})
-        successor_id = int(cluster.all[successor].call("/v3/maintenance/status", {})["header"]["member_id"])
-        cluster.succeeds(f"{what}: another leader", "move-leader", f"{successor_id:x}", at=[leader])
+        cluster.succeeds(f"{what}: another leader", "move-leader", f"{cluster.id_of(successor):x}", at=[leader])
         cluster.disks[away].free()
-        cluster.await_ready(away)
+        cluster.all[away].must_be_ready()
         cluster.recovers(what, Load(cluster))
 
 

@@ -13,7 +13,7 @@ import subprocess
 
 from etcd_tools import etcd_tools
 from lagging_cluster import FENCE, KEYS, LaggingCluster
-from member import ENV, check, wait_until
+from member import check, wait_until
 from repairing import database, put, refusal, segment, spoil
 from robustness import CTL, SERVER, run, skip
 
@@ -28,9 +28,8 @@ else:
 class TwoDisks(LaggingCluster):
     """The WAL of m2 is on a disk of its own."""
 
-    def start(self, name, flags=(), server=None, env=ENV):
-        wal = {"--wal-dir": self.path("m2-wal/member/wal")} if name == "m2" else {}
-        return super().start(name, wal | dict(flags), server, env)
+    def own_flags(self, name):
+        return {"--wal-dir": self.path("m2-wal/member/wal")} if name == "m2" else {}
 
     @contextlib.contextmanager
     def new_disk(self, name, below=""):
@@ -61,7 +60,7 @@ def roll_back_m2(cluster):
     for _ in range(10):
         cluster.serve("m2")
         cluster.make_leader("m1")
-        put(cluster.running["m2"], KEYS[-1], KEYS[-1])
+        put(cluster.all["m2"], KEYS[-1], KEYS[-1])
         cluster.stop("m2")
         for disk in ("m2", "m2-wal"):
             shutil.rmtree(cluster.path(disk))
@@ -106,7 +105,7 @@ def under_a_floor():
         cluster.write_without_m3()
         cluster.stop("m2", "m1")
         spoil(database(cluster.directory("m2")), KEYS[1])
-        spoil(segment(cluster.directory("m2-wal")), KEYS[1])
+        spoil(segment(cluster.path("m2-wal")), KEYS[1])
         cluster.start("m3")
         for program in (OLD, SERVER):
             # Release 9df2d3d9 writes the same files, but no fence.
@@ -128,7 +127,7 @@ def before_the_repair():
     with TwoDisks(CTL, SERVER) as cluster:
         cluster.fill()
         cluster.stop("m2")
-        wal = segment(cluster.directory("m2-wal"))
+        wal = segment(cluster.path("m2-wal"))
         subprocess.run(["cp", wal, cluster.path("old-segment")], check=True)
         cluster.serve("m2")
         cluster.write_without_m3()

@@ -8,14 +8,13 @@ import glob
 import json
 import os
 import signal
-import subprocess
 import sys
 import tempfile
 import time
 
 from etcd_tools import etcd_tools
-from member import ENV, Member, check, check_equal, end, wait_until
-from members import Members, metric
+from member import check, check_equal, end, wait_until
+from members import Members, metric, restored_from
 from raw_calls import PUT, Call, put_request, txn_request
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -52,21 +51,11 @@ def snapshot_with(color, folder):
     return path
 
 
-def restored(*snapshots, etcd=None):
-    def fill(name, directory, initial, peer_url):
-        command = [CTL, "snapshot", "restore", snapshots[int(name[1:]) - 1], "--name", name, "--data-dir", directory]
-        command += ["--initial-cluster", initial, "--initial-advertise-peer-urls", peer_url]
-        command += ["--format", "etcd"] if name == etcd else []
-        subprocess.run(command, env=ENV, check=True, capture_output=True)
-
-    return fill
-
-
 def frozen_learner(members):
     """A learner that is stopped while its snapshot arrives."""
     for name in ("first", "second", "third"):
         member_id, port, flags = members.add_learner(name)
-        learner = members.all[name] = members.start(name, flags, port)
+        learner = members.start(name, flags, port)
         arriving = f"{learner.directory}/member/etcdpp/received-*.new"
         deadline = time.monotonic() + PATIENCE
         while not glob.glob(arriving) and "applied snapshot" not in learner.log() and time.monotonic() < deadline:
@@ -79,7 +68,7 @@ def frozen_learner(members):
 
 
 def new_member(snapshot):
-    with Members(CTL, SERVER, 1, FLAGS, restored(snapshot)) as members:
+    with Members(CTL, SERVER, 1, FLAGS, restored_from(CTL, {"m1": snapshot})) as members:
         leader = members.all["m1"]
         learner = frozen_learner(members)
         frozen_at = time.monotonic()
@@ -105,16 +94,15 @@ def new_member(snapshot):
 class UnderEtcd(Members):
     """m1 is etcd, and only it is told to compare the hashes of compactions."""
 
-    def start(self, name, flags, peer_port):
-        server, more = (f"{TOOLS}/etcd", CHECKS) if name == "m1" else (SERVER, {})
-        flags = {"--name": name} | FLAGS | more | flags
-        return Member(CTL, server, self.directory(name), flags, peer_port=peer_port, own_peer_url=True, wait=False)
+    def own_flags(self, name):
+        return CHECKS if name == "m1" else {}
 
 
 def alarms_under_etcd(*snapshots):
     """The members that have an alarm after etcd has compared the hashes."""
-    with UnderEtcd(CTL, SERVER, fill=restored(*snapshots, etcd="m1")) as members:
-        ids = {name: status["header"]["member_id"] for name, status in zip(members.all, members.status(), strict=True)}
+    fill = restored_from(CTL, dict(zip(("m1", "m2", "m3"), snapshots, strict=True)), etcd="m1")
+    with UnderEtcd(CTL, SERVER, flags=FLAGS, fill=fill, servers={"m1": f"{TOOLS}/etcd"}) as members:
+        ids = {name: members.id_of(name) for name in members.all}
         compact(members.all["m2"])
         check("beside etcd, a compaction has a hash", all(map(compaction_has_hash, members.all.values())))
 

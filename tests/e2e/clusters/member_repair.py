@@ -13,7 +13,7 @@ import tempfile
 
 from logged_in import QUICK_LOGINS
 from member import ENV, Member, check, check_equal, end, free_port, read, wait_until
-from members import Members
+from members import Members, restored_from
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 ROOT = "--user=root:secret"
@@ -93,9 +93,7 @@ def add_and_promote(members):
     try:
         wait_until("the settings are shown while the command waits", added, detail=lambda: read(out))
         initial = re.search(r'ETCD_INITIAL_CLUSTER="(.*)"', read(out))[1]
-        members.all["m4"] = members.start(
-            "m4", {"--initial-cluster": initial, "--initial-cluster-state": "existing"}, port
-        )
+        members.start("m4", {"--initial-cluster": initial, "--initial-cluster-state": "existing"}, port)
         check_equal("the command ends", commands[-1].wait(120), 0)
     finally:
         commands[-1].kill()
@@ -107,25 +105,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="etcdpp-member-repair-") as work:
         for color in ("red", "blue"):
             save_snapshot(work, color)
-
-        def restore(name, directory, initial, peer_url):
-            command = [
-                CTL,
-                "snapshot",
-                "restore",
-                f"{work}/{'blue' if name == 'm3' else 'red'}.db",
-                "--name",
-                name,
-                "--data-dir",
-                directory,
-            ]
-            subprocess.run(
-                [*command, "--initial-cluster", initial, "--initial-advertise-peer-urls", peer_url],
-                env=ENV,
-                check=True,
-                capture_output=True,
-            )
-
+        restore = restored_from(CTL, {"m1": f"{work}/red.db", "m2": f"{work}/red.db", "m3": f"{work}/blue.db"})
         with Members(CTL, SERVER, flags=QUICK_LOGINS, fill=restore) as members:
             repair(members)
             add_and_promote(members)

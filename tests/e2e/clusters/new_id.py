@@ -14,7 +14,7 @@ import subprocess
 import sys
 
 from logged_in import QUICK_LOGINS, Users
-from member import ENV, check, check_equal, end, free_port, wait_until
+from member import check, check_equal, end, free_port, wait_until
 from members import Members, metric
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -199,25 +199,7 @@ def restored(members, flags):
     snapshot, member = f"{members.folder}/snapshot.db", members.all["m2"]
     wait_until("a snapshot", lambda: member.ctl("snapshot", "save", snapshot)[0] == 0)
     old = empty(members, "m2")
-    subprocess.run(
-        [
-            CTL,
-            "snapshot",
-            "restore",
-            snapshot,
-            "--name",
-            "m2",
-            "--data-dir",
-            member.directory,
-            "--initial-cluster",
-            flags["--initial-cluster"],
-            "--initial-advertise-peer-urls",
-            f"http://127.0.0.1:{member.peer_port}",
-        ],
-        env=ENV,
-        check=True,
-        capture_output=True,
-    )
+    members.restore(snapshot, "m2")
     member = members.restart("m2", flags | PATIENT)
     wait_until(
         "a restored member among running ones ends", lambda: member.process.poll() is not None, detail=member.log
@@ -246,16 +228,14 @@ def users_without_tls(members, flags):
 def cluster():
     members = Members(CTL, SERVER, flags={"--self-repair": "replace", "--self-repair-interval": "0s"} | QUICK_LOGINS)
     put(members, "first")
-    return members, {
-        "--initial-cluster": ",".join(f"{name}=http://127.0.0.1:{m.peer_port}" for name, m in members.all.items())
-    }
+    return members, {"--initial-cluster": members.initial()}
 
 
 def only_voter_keeps_its_id():
     """It elects itself at each start, before any other member can tell it its term."""
     with Members(CTL, SERVER, count=1, flags={"--self-repair": "replace"}) as members:
         _, port, flags = members.add_learner("m2")
-        members.all["m2"] = members.start("m2", flags, port)
+        members.start("m2", flags, port)
         members.all["m2"].await_ready()
         old = id_of(members.all["m1"])
         members.all["m1"].end()

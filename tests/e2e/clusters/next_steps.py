@@ -14,7 +14,7 @@ import subprocess
 import sys
 
 from member import ENV, check, check_equal, end, free_port, read, wait_until
-from planned_cluster import PlannedCluster
+from members import Members
 from tls_members import get
 
 CTL, SERVER = sys.argv[1:3]
@@ -36,7 +36,7 @@ def paste(reason, program):
 
 
 def rolled_back_and_replaced():
-    with PlannedCluster(CTL, SERVER) as cluster:
+    with Members(CTL, SERVER, start=False) as cluster:
 
         def run(*names, puts):
             members = [cluster.start(name) for name in names]
@@ -55,7 +55,7 @@ def rolled_back_and_replaced():
         for name in ("m1", "m2"):
             shutil.copytree(cluster.directory(name), cluster.directory(name + ".copy"))
         stop(run("m1", "m2", "m3", puts=5))
-        lost_term = max(int(term) for term in re.findall(r"at term (\d+)", cluster.running["m3"].log()))
+        lost_term = max(int(term) for term in re.findall(r"at term (\d+)", cluster.all["m3"].log()))
         for name in ("m1", "m2"):
             shutil.rmtree(cluster.directory(name))
             os.rename(cluster.directory(name + ".copy"), cluster.directory(name))
@@ -78,7 +78,7 @@ def rolled_back_and_replaced():
 
 
 def ports_and_places():
-    with PlannedCluster(CTL, SERVER, count=1) as cluster, socket.create_server(("127.0.0.1", 0)) as holder:
+    with Members(CTL, SERVER, count=1, start=False) as cluster, socket.create_server(("127.0.0.1", 0)) as holder:
         port = holder.getsockname()[1]
         for flag in ("--listen-client-urls", "--listen-peer-urls", "--listen-metrics-urls"):
             refusal("a port in use", cluster.start("m1", {flag: f"http://127.0.0.1:{port}"}), flag, f"sport = :{port}")
@@ -108,7 +108,7 @@ def ports_and_places():
 def read_only_places():
     if subprocess.run(["unshare", "-rm", "true"], capture_output=True).returncode != 0:
         return print("SKIPPED: read-only directories, because `unshare -rm` is not allowed")
-    with PlannedCluster(CTL, SERVER, count=1) as cluster:
+    with Members(CTL, SERVER, count=1, start=False) as cluster:
         sealed, program = f"{cluster.folder}/sealed", f"{cluster.folder}/in-sandbox"
         os.mkdir(sealed)
         with open(program, "w") as script:
@@ -121,14 +121,19 @@ def read_only_places():
             ("--wal-dir", f"{sealed}/wal", f"{sealed}/wal"),
             ("--audit-log", f"{sealed}/audit", sealed),
         ):
-            refusal(f"{flag} {path}", cluster.start("m1", {flag: path}, program), flag, f"`ReadWritePaths={directory}`")
-        member = cluster.start("m1", {"--log-outputs": f"{sealed}/log"}, program)
+            refusal(
+                f"{flag} {path}",
+                cluster.start("m1", {flag: path}, server=program),
+                flag,
+                f"`ReadWritePaths={directory}`",
+            )
+        member = cluster.start("m1", {"--log-outputs": f"{sealed}/log"}, server=program)
         check("--log-outputs", not member.await_ready() and f"`ReadWritePaths={sealed}`" in member.log(), member.log())
 
 
 def renamed_log_and_v2():
     for rotation in ("false", "true"):
-        with PlannedCluster(CTL, SERVER, count=1) as cluster:
+        with Members(CTL, SERVER, count=1, start=False) as cluster:
             path = f"{cluster.folder}/server.log"
             flags = {"--log-outputs": f"stderr,{path}", "--enable-log-rotation": rotation}
             member = cluster.start("m1", flags)

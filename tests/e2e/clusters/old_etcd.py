@@ -16,7 +16,7 @@ import sys
 
 from etcd_tools import etcd_tools
 from member import ENV, check, check_equal, free_port, wait_until
-from planned_cluster import PlannedCluster
+from members import Members
 from robustness import CTL, SERVER, WORK, run, skip
 
 
@@ -42,7 +42,7 @@ OLD = find_old_etcd()
 
 def start_old(cluster, *names):
     for name in names:
-        cluster.start(name, {"--bcrypt-cost": 4}, OLD)
+        cluster.start(name, {"--bcrypt-cost": 4}, server=OLD)
     cluster.await_serving(*names)
 
 
@@ -58,7 +58,7 @@ def refusal(member):
 
 def unharmed(cluster, *names):
     for name in names:
-        member = cluster.running[name]
+        member = cluster.all[name]
         wait_until(f"{name} takes a put", lambda member=member: member.ctl("put", "a", "b")[0] == 0, detail=member.log)
         check(f"{name} has no panic", "panic" not in member.log(), member.log())
 
@@ -71,11 +71,11 @@ def answers(member, user, command, words):
 
 
 def joining():
-    with PlannedCluster(CTL, SERVER, count=1) as cluster:
+    with Members(CTL, SERVER, count=1, start=False) as cluster:
         start_old(cluster, "m1")
         await_version(cluster, "m1")
         cluster.ports["m2"] = free_port(), free_port()
-        added = cluster.running["m1"].ctl("member", "add", "m2", "--learner", "--peer-urls", cluster.peer_url("m2"))
+        added = cluster.all["m1"].ctl("member", "add", "m2", "--learner", "--peer-urls", cluster.peer_url("m2"))
         check_equal("the learner is added", added[0], 0)
         said = refusal(cluster.start("m2", {"--initial-cluster-state": "existing"}))
         check("the refusal names the version and the way", "is etcd 3.4" in said and "snapshot save" in said, said)
@@ -84,7 +84,7 @@ def joining():
 
 
 def new_cluster():
-    with PlannedCluster(CTL, SERVER) as cluster:
+    with Members(CTL, SERVER, start=False) as cluster:
         start_old(cluster, "m1", "m2")
         said = refusal(cluster.start("m3"))
         check("the refusal names the version", "is etcd 3.4" in said, said)
@@ -92,7 +92,7 @@ def new_cluster():
 
 
 def old_majority_comes_later():
-    with PlannedCluster(CTL, SERVER) as cluster:
+    with Members(CTL, SERVER, start=False) as cluster:
         early = cluster.start("m3")
         cluster.await_line("m3", "serving peer traffic")
         start_old(cluster, "m1", "m2")
@@ -102,7 +102,7 @@ def old_majority_comes_later():
 
 
 def old_minority_comes_later():
-    with PlannedCluster(CTL, SERVER) as cluster:
+    with Members(CTL, SERVER, start=False) as cluster:
         for name in ("m1", "m2"):
             cluster.start(name)
         cluster.await_serving("m1", "m2")
@@ -118,11 +118,11 @@ def half_upgraded():
     if not (tools := etcd_tools()):
         skip("a newer member of an old cluster", "there is no Go to build etcd")
         return
-    with PlannedCluster(CTL, SERVER, count=2) as cluster:
+    with Members(CTL, SERVER, count=2, start=False) as cluster:
         for name in cluster.ports:
             cluster.start(name, server=f"{tools}/etcd")
         cluster.await_line("m1", "updated storage version")
-        cluster.running["m1"].end()
+        cluster.all["m1"].end()
         database = pathlib.Path(cluster.directory("m1"), "member/snap/db")
         database.write_bytes(database.read_bytes().replace(b"clusterVersion3.7.0", b"clusterVersion3.4.0"))
         said = refusal(cluster.start("m1"))
@@ -130,11 +130,11 @@ def half_upgraded():
 
 
 def printed_way():
-    with PlannedCluster(CTL, SERVER) as cluster:
+    with Members(CTL, SERVER, start=False) as cluster:
         names = list(cluster.ports)
         start_old(cluster, *names)
         await_version(cluster, *names)
-        old = cluster.running["m1"]
+        old = cluster.all["m1"]
         lease = old.ctl("lease", "grant", "5000")[1].split()[1]
         for change in (
             f"put app/leased 1 --lease {lease}",
@@ -148,14 +148,14 @@ def printed_way():
         ):
             code, out = old.ctl("--command-timeout=50s", *change.split())
             check(change, code == 0, out)
-        cluster.running["m3"].end()
+        cluster.all["m3"].end()
         save, restore = re.findall("`(.*?)`", refusal(cluster.start("m3")))
         check("etcd's database is in its place", os.path.exists(cluster.directory("m3") + "/member/snap/db"))
         start_old(cluster, "m3")
         code, out = shell(save, cluster.folder, ETCDCTL_USER="root:root")
         check("the snapshot is saved as printed", code == 0, out)
         for name in names:
-            cluster.running[name].end(kill=True)
+            cluster.all[name].end(kill=True)
         code, out = shell(restore, cluster.folder)
         check("it is restored as printed", code == 0, out)
         for command in re.findall(r"^\s+(etcdppctl snapshot restore .*)", out, re.M):
@@ -163,7 +163,7 @@ def printed_way():
         for name in names:
             cluster.start(name, {"--data-dir": cluster.directory(name) + "/restored"})
         cluster.await_serving(*names)
-        for member in cluster.running.values():
+        for member in cluster.all.values():
             answers(member, "ann", "get app/leased", "app/leased\n1\n")
             answers(member, "ann", "get secret", "permission denied")
             answers(member, "root", f"lease timetolive {lease} --keys", "attached keys([app/leased])")

@@ -20,7 +20,7 @@ import threading
 
 from certificates import LOOPBACK, Authority, join, peer_flags
 from member import check, check_equal, end, free_port, read, wait_until
-from planned_cluster import PlannedCluster
+from members import Members
 from tls_members import TlsMembers, get
 
 CTL, SERVER = sys.argv[1:3]
@@ -93,7 +93,7 @@ class StrangersAnswer(http.server.BaseHTTPRequestHandler):
 
 
 def among_strangers():
-    with PlannedCluster(CTL, SERVER, count=1) as cluster:
+    with Members(CTL, SERVER, count=1, start=False) as cluster:
         ca, other = Authority(cluster.folder, "ca"), Authority(cluster.folder, "other")
         sound = ca.issue("sound", hosts=LOOPBACK)
         strangers = {
@@ -125,7 +125,7 @@ def among_strangers():
 
 
 def waiting_for_a_majority():
-    with PlannedCluster(CTL, SERVER) as cluster:
+    with Members(CTL, SERVER, start=False) as cluster:
         first = cluster.start("m1")
         await_equal("a member without a majority says so", lambda: values(first, "etcdpp_serving"), [0])
         await_equal("it finds nobody listening", lambda: reasons(first), ["refused"] * 2)
@@ -205,7 +205,7 @@ def self_signed():
         ):
             member.end(kill=True)
             kept = [plant(side, subject=subject, valid=valid) for side in ("client", "peer")]
-            member = cluster.start("m1", member.port, member.peer_port)
+            member = cluster.start("m1")
             check("it starts", member.await_ready(), member.log())
             check_equal(f"a start keeps the certificates of {subject} for {valid}", [one() for one in kept], stays)
         check_equal(

@@ -13,7 +13,7 @@ import shutil
 import subprocess
 
 from etcd_tools import etcd_tools
-from member import Member, check, check_equal, wait_until
+from member import check, check_equal, wait_until
 from members import Members, metric
 from repairing import database, has_keys, lose_log, put, refusal, reports, segment, set_aside, spoil
 from robustness import CTL, SERVER, run, skip
@@ -120,14 +120,10 @@ def under_a_floor():
 
 def under_leader_of(program):
     class Mixed(Members):
-        def start(self, name, flags, peer_port):
-            server, flags = SERVER if name == "m3" else program, {"--name": name} | QUICK | flags
-            return Member(CTL, server, self.directory(name), flags, peer_port=peer_port, own_peer_url=True, wait=False)
-
         def status(self):
             return [{"storageVersion": "etcd 3.5 tells none"} | status for status in super().status()]
 
-    with Mixed(CTL, SERVER, flags=QUICK) as members:
+    with Mixed(CTL, SERVER, flags=QUICK, servers={"m1": program, "m2": program}) as members:
         put(members.all["m1"], *KEYS)
         lose_log(stop_with_all_keys(members, "m3"))
         put(members.all["m1"], KEYS[0])

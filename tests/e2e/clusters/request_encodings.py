@@ -19,8 +19,8 @@ import frames
 import wire
 from etcd_tools import etcd_tools
 from member import check, check_equal, end
+from members import Members
 from odd_encodings import JUNK, Enum, OddEncoder, OneOf, plain
-from planned_cluster import PlannedCluster
 from raw_calls import fields, first
 
 # A change of the leader on a slow machine would fail a request.
@@ -161,10 +161,10 @@ def play(options, etcd, newest_etcd):
     version = re.search(r"3\.\d+", subprocess.check_output([etcd, "--version"], text=True))[0]
     print(f"etcd {version}, seed {options.seed}", flush=True)
     programs = options.etcdppctl, options.etcdppd
-    with PlannedCluster(*programs, count=2) as mixed, PlannedCluster(*programs, count=1) as alone:
+    with Members(*programs, count=2, start=False) as mixed, Members(*programs, count=1, start=False) as alone:
         ours = mixed.start("m1", FLAGS | ({} if version == "3.7" else {"--hold-cluster-version": version}))
-        theirs = mixed.start("m2", FLAGS, etcd)
-        reference = alone.start("m1", FLAGS, newest_etcd)
+        theirs = mixed.start("m2", FLAGS, server=etcd)
+        reference = alone.start("m1", FLAGS, server=newest_etcd)
         mixed.await_serving("m1", "m2")
         alone.await_serving("m1")
         generator = random.Random(options.seed)

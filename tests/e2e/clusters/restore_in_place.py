@@ -22,7 +22,7 @@ else:
 
 
 def save(cluster):
-    wait_until("a snapshot", lambda: cluster.running["m1"].ctl("snapshot", "save", cluster.path("saved.db"))[0] == 0)
+    wait_until("a snapshot", lambda: cluster.all["m1"].ctl("snapshot", "save", cluster.path("saved.db"))[0] == 0)
 
 
 def restore_in_place(cluster, name, tool=CTL):
@@ -40,7 +40,7 @@ def all_members():
         cluster.fill()
         save(cluster)
         for tool in TOOLS:
-            put(cluster.running["m1"], "undone")
+            put(cluster.all["m1"], "undone")
             cluster.stop(*ALL)
             for name in ALL:
                 restore_in_place(cluster, name, tool)
@@ -48,7 +48,7 @@ def all_members():
             cluster.await_line("m1", "waits for a quorum that is restored")
             cluster.stop("m1", kill=True)
             cluster.serve("m1", "m2")
-            put(cluster.running["m1"], KEYS[-1])
+            put(cluster.all["m1"], KEYS[-1])
             cluster.serve("m3")
             cluster.have(f"restored by {tool}", KEYS)
             for name in ALL:
@@ -59,10 +59,10 @@ def all_members():
 def only_member():
     with LaggingCluster(CTL, SERVER, count=1) as cluster:
         cluster.serve("m1")
-        put(cluster.running["m1"], *KEYS)
+        put(cluster.all["m1"], *KEYS)
         save(cluster)
         for tool in TOOLS:
-            put(cluster.running["m1"], "undone")
+            put(cluster.all["m1"], "undone")
             cluster.stop("m1")
             restore_in_place(cluster, "m1", tool)
             cluster.serve("m1")

@@ -13,7 +13,7 @@ import sys
 
 from certificates import Authority, peer_flags
 from member import check, check_equal, end, free_port, wait_until
-from planned_cluster import PlannedCluster
+from members import Members
 
 CTL, SERVER = sys.argv[1:3]
 ADDRESSES = {"m1": "192.0.2.1", "m2": "192.0.2.2"}
@@ -27,9 +27,9 @@ if sys.argv[-1] != "--inside":
     os.execvp("unshare", [*isolated, set_up + ' && exec "$@"', "sh", sys.executable, *sys.argv, "--inside"])
 
 
-class TwoAddresses(PlannedCluster):
+class TwoAddresses(Members):
     def __init__(self):
-        super().__init__(CTL, SERVER, count=1)
+        super().__init__(CTL, SERVER, count=1, start=False)
         self.ca = Authority(self.folder, "ca")
         self.identities = {name: self.ca.issue(name, hosts=(ip,)) for name, ip in ADDRESSES.items()}
 

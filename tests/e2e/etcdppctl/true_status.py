@@ -89,7 +89,7 @@ def without_majority(members):
 
 def room_with_a_learner(members):
     _, port, flags = members.add_learner("m2")
-    learner = members.all["m2"] = members.start("m2", flags, port)
+    learner = members.start("m2", flags, port)
     learner.await_ready()
     voter = members.all["m1"]
     wait_until("the cluster is full", lambda: voter.ctl("put", "big", stdin=b"x" * 400_000)[0] != 0, seconds=60)

@@ -236,7 +236,7 @@ def scrape(cluster, prometheus):
     check_equal("no alert fires for a sound cluster", firing("firing"), set())
 
     first, _, last = cluster.all.values()
-    alarm = {"action": "ACTIVATE", "alarm": "NOSPACE", "memberID": cluster.status(first)["header"]["member_id"]}
+    alarm = {"action": "ACTIVATE", "alarm": "NOSPACE", "memberID": cluster.status_of(first)["header"]["member_id"]}
     cluster.call(first, "/v3/maintenance/alarm", alarm)
     cluster.install(cluster.ca.issue("renewed", hosts=LOOPBACK, usage="serverAuth"))
     queries = list(alert_queries(prometheus))
@@ -252,12 +252,13 @@ def scrape(cluster, prometheus):
 
 
 class MonitoredMembers(TlsMembers):
-    def start(self, name, port, peer_port, flags=()):
+    def start(self, name):
         address = f"127.0.0.1:{free_port()}"
         own = {"--listen-metrics-urls": f"http://{address}", "--wal-archive": f"{self.folder}/{name}.archive"}
         own["--audit-log"] = f"{self.folder}/{name}.audit"
         os.mkdir(own["--wal-archive"])
-        super().start(name, port, peer_port, own).metrics_address = address
+        super().start(name, own).metrics_address = address
+        return self.all[name]
 
 
 def main():

@@ -17,7 +17,7 @@ from etcd_tools import etcd_tools
 from logged_in import QUICK_LOGINS, b64
 from lost_cluster import CTL, SERVER, WORK, copies, solve
 from member import ENV, check, check_equal, end, wait_until
-from planned_cluster import PlannedCluster
+from members import Members
 
 PAGE = 4096
 # A change of the leader on a slow machine would fail a request.
@@ -35,7 +35,7 @@ def put(member, key, value):
 
 
 def first_snapshot():
-    with PlannedCluster(CTL, SERVER, count=1) as cluster:
+    with Members(CTL, SERVER, count=1, start=False) as cluster:
         member = cluster.start("m1", QUICK_LOGINS)
         cluster.await_serving("m1")
         for n in range(3):
@@ -50,7 +50,7 @@ def first_snapshot():
 
 
 def stopped_cluster(snapshot, server, tool):
-    with PlannedCluster(CTL, server) as cluster:
+    with Members(CTL, server, start=False) as cluster:
         for name in cluster.ports:
             cluster.restore(snapshot, name, tool)
         first, second, third = (cluster.start(name, FLAGS) for name in cluster.ports)

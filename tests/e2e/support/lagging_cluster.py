@@ -2,9 +2,7 @@
 
 import pathlib
 
-from member import wait_until
-from members import metric
-from planned_cluster import PlannedCluster
+from members import Members
 from repairing import has_keys, put
 
 KEYS = [f"key{n:02}" for n in range(8)]
@@ -12,41 +10,23 @@ ALL = ("m1", "m2", "m3")
 FENCE = "ffffffffffffffff-ffffffffffffffff.wal"
 
 
-class LaggingCluster(PlannedCluster):
-    def serve(self, *names, flags=()):
-        for name in names:
-            self.start(name, flags)
-        self.await_serving(*names)
-
-    def stop(self, *names, kill=False):
-        for name in names:
-            self.running[name].end(kill=kill)
+class LaggingCluster(Members):
+    def __init__(self, ctl, server, count=3):
+        super().__init__(ctl, server, count, start=False)
 
     def path(self, name, below=""):
-        return pathlib.Path(self.directory(name), below)
+        return pathlib.Path(self.directory(name) if name in self.ports else f"{self.folder}/{name}", below)
 
     def fill(self, flags=()):
         """Starts all members, and writes all keys but the last."""
         self.serve(*ALL, flags=flags)
-        put(self.running["m1"], *KEYS[:-1])
+        put(self.all["m1"], *KEYS[:-1])
         self.have("at first", KEYS[:-1])
 
     def write_without_m3(self):
         self.stop("m3")
-        put(self.running["m2"], KEYS[-1])
+        put(self.all["m2"], KEYS[-1])
 
     def have(self, what, keys, names=ALL):
         for name in names:
-            has_keys(f"{what}: {name}", self.running[name], keys)
-
-    def make_leader(self, name):
-        wanted = self.running[name]
-        member_id = int(wanted.call("/v3/maintenance/status", {})["header"]["member_id"])
-
-        def leads():
-            for member in self.running.values():
-                if member.process.poll() is None and metric(member, "etcd_server_is_leader") == 1:
-                    member.call("/v3/maintenance/transfer-leadership", {"targetID": str(member_id)})
-            return metric(wanted, "etcd_server_is_leader") == 1
-
-        wait_until(f"{name} leads", leads)
+            has_keys(f"{what}: {name}", self.all[name], keys)

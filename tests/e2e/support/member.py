@@ -107,6 +107,7 @@ class Member:
         sys.exit(f"neither ready nor ended after {START_SECONDS} s:\n{self.log()[-3000:]}")
 
     def must_be_ready(self):
+        self.ready = self.ready or self.await_ready()
         if not self.ready:
             sys.exit(f"the member did not start:\n{self.log()[-2000:]}")
         return self

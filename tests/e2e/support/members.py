@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import urllib.request
 
-from member import ENV, Member, free_port, wait_until
+from member import ENV, Member, check, free_port, wait_until
 
 
 def metric(member, series):
@@ -18,37 +18,113 @@ def metric(member, series):
     return float(found[1]) if found else -1
 
 
+def restored_from(ctl, snapshots, etcd=None):
+    """A `fill` for Members that restores each member from `snapshots[name]`. The member named `etcd` gets etcd's format."""
+
+    def fill(name, directory, initial, peer_url):
+        command = [ctl, "snapshot", "restore", snapshots[name], "--name", name, "--data-dir", directory, "--initial-cluster", initial,
+                   "--initial-advertise-peer-urls", peer_url, *(["--format", "etcd"] if name == etcd else [])]
+        done = subprocess.run(command, capture_output=True, text=True, env=ENV, timeout=900)
+        check(f"{name} is restored", done.returncode == 0, done.stderr)
+
+    return fill
+
+
 class Members:
     """Use it in a `with`. At the end, the members are killed and their directories removed.
 
     `flags` are for all members. `fill(member's name, its data directory, --initial-cluster, its peer URL)` may write a directory before
-    the members start."""
+    the members start. `servers` maps names to programs other than `server`, such as etcd. With `start` false, only the ports are
+    chosen, and the test starts the members in any order."""
 
-    def __init__(self, ctl, server, count=3, flags=(), fill=None):
-        self.ctl, self.server, self.flags = ctl, server, dict(flags)
-        self.folder = tempfile.mkdtemp(prefix="etcdpp-members-")
-        peers = {f"m{n}": free_port() for n in range(1, count + 1)}
-        initial = ",".join(f"{name}=http://127.0.0.1:{port}" for name, port in peers.items())
-        for name, port in peers.items() if fill else ():
-            fill(name, self.directory(name), initial, f"http://127.0.0.1:{port}")
-        self.all = {name: self.start(name, {"--initial-cluster": initial}, port) for name, port in peers.items()}
-        for member in self.all.values():
-            member.ready = member.await_ready()
-            member.must_be_ready()
-        self.endpoints = [f"127.0.0.1:{member.port}" for member in self.all.values()]
-        # The version of the cluster is agreed on after the first leader is elected.
-        wait_until("the cluster has a version", lambda: self.leader() and all("storageVersion" in status for status in self.status()))
+    def __init__(self, ctl, server, count=3, flags=(), fill=None, servers=(), start=True):
+        self.ctl, self.server, self.servers, self.flags = ctl, server, dict(servers), dict(flags)
+        self.folder, self.all, self.ctl_flags = tempfile.mkdtemp(prefix="etcdpp-members-"), {}, []
+        self.ports = {f"m{n}": (free_port(), free_port()) for n in range(1, count + 1)}
+        self.endpoints = [f"127.0.0.1:{port}" for port, _ in self.ports.values()]
+        for name in self.ports if fill else ():
+            fill(name, self.directory(name), self.initial(), self.peer_url(name))
+        if start:
+            self.start_all()
+            # The version of the cluster is agreed on after the first leader is elected.
+            wait_until("the cluster has a version", lambda: self.leader() and all("storageVersion" in status for status in self.status()))
 
-    def start(self, name, flags, peer_port):
-        """Starts a member without waiting for it."""
-        return Member(self.ctl, self.server, self.directory(name), {"--name": name} | self.flags | flags, peer_port=peer_port, own_peer_url=True, wait=False)
+    def peer_url(self, name):
+        return f"http://127.0.0.1:{self.ports[name][1]}"
+
+    def initial(self):
+        return ",".join(f"{name}={self.peer_url(name)}" for name in self.ports)
+
+    def own_flags(self, name):
+        """A subclass returns the flags that differ between members. It is called at every start."""
+        return {}
+
+    def start(self, name, flags=(), peer_port=None, server=None, env=ENV):
+        """Starts a member without waiting for it. A member that was added later needs `peer_port` at its first start."""
+        if peer_port:
+            self.ports[name] = free_port(), peer_port
+        flags = {"--name": name, "--initial-cluster": self.initial()} | self.own_flags(name) | self.flags | dict(flags)
+        self.all[name] = Member(self.ctl, server or self.servers.get(name, self.server), self.directory(name), flags, port=self.ports[name][0],
+                                peer_port=self.ports[name][1], own_peer_url=True, env=env, wait=False, log_folder=self.folder)
+        return self.all[name]
+
+    def start_all(self):
+        """Cleans up if a member fails to start, because a constructor calls this before the `with` begins."""
+        try:
+            for member in [self.start(name) for name in self.ports]:
+                member.must_be_ready()
+        except BaseException:
+            self.__exit__()
+            raise
 
     def restart(self, name, flags=()):
-        """Starts a member that has ended again, on its ports, without waiting for it."""
-        old = self.all[name]
-        self.all[name] = Member(self.ctl, self.server, old.directory, {"--name": name} | self.flags | dict(flags), port=old.port, peer_port=old.peer_port,
-                                own_peer_url=True, wait=False)
-        return self.all[name]
+        """Like start(), but --initial-cluster names no other member, so the member must know them from its data."""
+        return self.start(name, {"--initial-cluster": f"{name}={self.peer_url(name)}"} | self.flags | dict(flags))
+
+    def serve(self, *names, flags=(), server=None):
+        for name in names:
+            self.start(name, flags, server=server)
+        self.await_serving(*names)
+
+    def await_serving(self, *names):
+        for name in names:
+            check(f"{name} serves", self.all[name].await_ready(), self.all[name].log())
+
+    def await_line(self, name, words):
+        return wait_until(f"{name} says {words!r}", lambda: words in self.all[name].log(), detail=self.all[name].log)
+
+    def stop(self, *names, kill=False):
+        for name in names:
+            self.all[name].end(kill=kill)
+
+    def alive(self):
+        return [name for name, member in self.all.items() if member.process.poll() is None]
+
+    def restore(self, snapshot, name, tool=None):
+        restored_from(tool or self.ctl, {name: snapshot})(name, self.directory(name), self.initial(), self.peer_url(name))
+
+    def call(self, member, path, request):
+        """Member.call(), to which a subclass adds TLS or a login."""
+        return member.call(path, request)
+
+    def status_of(self, member):
+        return self.call(member, "/v3/maintenance/status", {})
+
+    def id_of(self, name):
+        return int(self.status_of(self.all[name])["header"]["member_id"])
+
+    def leader_name(self):
+        """The name of a running member that considers itself the leader, or None."""
+        statuses = {name: self.status_of(self.all[name]) for name in self.alive()}
+        return next((name for name, it in statuses.items() if "leader" in it and it["leader"] == it["header"]["member_id"]), None)
+
+    def make_leader(self, name):
+        def leads():
+            if (leader := self.leader_name()) not in (None, name):
+                self.call(self.all[leader], "/v3/maintenance/transfer-leadership", {"targetID": str(self.id_of(name))})
+            return leader == name
+
+        wait_until(f"{name} leads", leads, 120)
 
     def roles(self):
         """The names of the first members, with that of the leader first."""
@@ -72,7 +148,7 @@ class Members:
 
     def run(self, program, *arguments, endpoints=None, stdin=b""):
         """Runs a client with the endpoints of all members, unless told. Returns its exit code, standard output and standard error."""
-        command = [program, "--endpoints", ",".join(endpoints or self.endpoints), *arguments]
+        command = [program, "--endpoints", ",".join(endpoints or self.endpoints), *self.ctl_flags, *arguments]
         done = subprocess.run(command, input=stdin, capture_output=True, env=ENV, timeout=120)
         return done.returncode, done.stdout.decode(errors="replace"), done.stderr.decode(errors="replace")
 

@@ -1,28 +1,36 @@
-"""Members that reach each other through TCP proxies on loopback, which can be slow and can restart."""
+"""Members that reach each other through TCP proxies on loopback, which can be slow, restart, or cut a member off."""
 
 import asyncio
+import functools
+import re
 import threading
 
 from member import free_port
 from members import Members
 
-LOOP = asyncio.new_event_loop()
-threading.Thread(target=LOOP.run_forever, daemon=True).start()
+
+@functools.cache
+def event_loop():
+    """Its thread starts at the first use, so that a forked worker gets its own."""
+    loop = asyncio.new_event_loop()
+    threading.Thread(target=loop.run_forever, daemon=True).start()
+    return loop
 
 
 def in_loop(coroutine):
-    return asyncio.run_coroutine_threadsafe(coroutine, LOOP).result()
+    return asyncio.run_coroutine_threadsafe(coroutine, event_loop()).result()
 
 
 class Relay:
     """Passes the connections at one port on to another. All bytes are `delay` seconds late, in both directions."""
 
-    def __init__(self, port, target, delay):
+    def __init__(self, port, target, delay=0):
         self.port, self.target, self.delay = port, target, delay
         self.writers = set()
         self.streams = set()  # the writers of connections that carry a stream of raft
         self.most_connections = 0
         self.unknown_path = None  # requests for this one get status 404
+        self.blocks = lambda sender: False  # whether to drop the connections of this member id (None if unknown)
         self.listen()
 
     def listen(self):
@@ -46,27 +54,34 @@ class Relay:
             return
         self.writers |= {writer, far_writer}
         self.most_connections = max(self.most_connections, len(self.writers) // 2)
-        await asyncio.gather(self.pump(reader, far_writer, writer), self.pump(far_reader, writer, far_writer))
+        head = bytearray()  # the start of the first request, which names its sender
+        await asyncio.gather(
+            self.pump(reader, far_writer, writer, head), self.pump(far_reader, writer, far_writer, head)
+        )
         self.writers -= {writer, far_writer}
 
-    async def pump(self, reader, writer, back):
+    async def pump(self, reader, writer, back, head):
         queue = asyncio.Queue()
 
         async def take():
             try:
                 while data := await reader.read(1 << 16):
+                    head.extend(data[: 1024 - len(head)])
+                    sender = re.search(rb"(?i)\r\nX-Server-From: (\w+)\r\n", head)
+                    if self.blocks(sender and int(sender[1], 16)):
+                        break
                     if data.startswith(b"GET /raft/stream/"):
                         self.streams |= {writer, back}
                     if self.unknown_path:
                         data = data.replace(self.unknown_path, b"/unknown", 1)
-                    queue.put_nowait((LOOP.time() + self.delay, data))
+                    queue.put_nowait((event_loop().time() + self.delay, data))
             except OSError:
                 pass
             queue.put_nowait(None)
 
         taking = asyncio.create_task(take())
         while piece := await queue.get():
-            await asyncio.sleep(piece[0] - LOOP.time())
+            await asyncio.sleep(piece[0] - event_loop().time())
             if not writer.is_closing():
                 writer.write(piece[1])
         writer.close()
@@ -80,10 +95,10 @@ class RelayedMembers(Members):
         self.relays, self.delay = {}, delay
         super().__init__(ctl, server, flags=flags)
 
-    def start(self, name, flags, peer_port):
-        behind = free_port()
-        self.relays[name] = Relay(peer_port, behind, self.delay)
-        return super().start(name, flags | {"--listen-peer-urls": f"http://127.0.0.1:{behind}"}, peer_port)
+    def own_flags(self, name):
+        if name not in self.relays:
+            self.relays[name] = Relay(self.ports[name][1], free_port(), self.delay)
+        return {"--listen-peer-urls": f"http://127.0.0.1:{self.relays[name].target}"}
 
     def __exit__(self, *exception):
         super().__exit__(*exception)

@@ -28,10 +28,9 @@ def works(what, members, flags, words=("put", "a", "b"), stdin=""):
 
 
 def restart(members, flags=(), meanwhile=lambda: None):
-    old = members.all["m1"]
-    old.end(kill=True)
+    members.stop("m1", kill=True)
     meanwhile()
-    new = members.start("m1", old.port, old.peer_port, flags)
+    new = members.start("m1", flags)
     check("the member starts again", new.await_ready(), new.log())
 
 

@@ -92,7 +92,7 @@ def writes(members, member):
 
 
 def floods(members, member, seconds):
-    ports, term = (member.port, member.peer_port), members.status(member)["raftTerm"]
+    ports, term = (member.port, member.peer_port), members.status_of(member)["raftTerm"]
     before, lines = memory_mb(member.process), member.log().count("\n")
     silent = [connect(ports[i % 2]) for i in range(SILENT)]
     check("both ports serve beside silent connections", all(is_served(port, members.context) for port in ports))
@@ -118,7 +118,7 @@ def floods(members, member, seconds):
     took = time.monotonic() - begin
     print(f"{sum(s.refused for s in streams)} refused handshakes; the longest honest put took {max(waits):.2f} s")
     check_at_most(member, "MB of growth", most - before, MOST_GROWTH_MB)
-    check_equal("there was no election", {members.status(m)["raftTerm"] for m in members.all.values()}, {term})
+    check_equal("there was no election", {members.status_of(m)["raftTerm"] for m in members.all.values()}, {term})
     logged = member.log().count("\n") - lines
     check("the log tells, but is not flooded", 0 < logged < 50 + 2 * took, logged)
     if seconds >= 12:
@@ -139,9 +139,9 @@ def main():
         sys.exit(77)
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, 20_000), hard))
     with TlsMembers(options.ctl, options.server, flags={"--election-timeout": "2000"}) as members:
-        leader = members.leader()
+        leader = members.leader_name()
         idle_connections(members, next(member for name, member in members.all.items() if name != leader))
-        floods(members, members.all[members.leader()], options.seconds)
+        floods(members, members.all[members.leader_name()], options.seconds)
     end()
 
 

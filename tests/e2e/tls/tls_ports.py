@@ -230,11 +230,11 @@ def cluster_with_own_client_certificates():
                 members.call(first, "/v3/kv/put", {"key": encoded(f"k{n}"), "value": encoded("v" * 100_000)})
             url = f"https://127.0.0.1:{peer_port}"
             members.call(first, "/v3/cluster/member/add", {"peerURLs": [url], "isLearner": True})
-            joins = {"--initial-cluster": f"{members.initial},m2={url}", "--initial-cluster-state": "existing"}
-            foreign = members.start("m2", free_port(), peer_port, joins | {"--peer-trusted-ca-file": members.ca.cert})
+            joins = {"--initial-cluster-state": "existing"}
+            foreign = members.start("m2", joins | {"--peer-trusted-ca-file": members.ca.cert}, peer_port)
             check("no joining with another CA", not foreign.await_ready())
             is_logged(foreign, "joining with another CA", "unknown authority", "--peer-trusted-ca-file")
-            second = members.start("m2", free_port(), peer_port, joins)
+            second = members.start("m2", joins)
             check("a member joins", second.await_ready(), second.log())
             found = members.call(second, "/v3/kv/range", {"key": encoded("k0"), "serializable": True})
             check_equal("it has got the data", found["kvs"][0]["value"], encoded("v" * 100_000))
@@ -243,11 +243,11 @@ def cluster_with_own_client_certificates():
 def auto_tls_and_discovery():
     auto = {"--auto-tls": "true", "--peer-auto-tls": "true"}
     with TlsMembers(CTL, SERVER, 3, auto, own_files=False) as members:
-        leader = members.all[members.leader()]
+        leader = members.all[members.leader_name()]
         made = read(os.path.join(leader.directory, "fixtures", "peer", "cert.pem"))
         leader.end(kill=True)
-        wait_until("auto TLS: another member leads", members.leader, 60)
-        again = members.start(os.path.basename(leader.directory)[:2], leader.port, leader.peer_port)
+        wait_until("auto TLS: another member leads", members.leader_name, 60)
+        again = members.start(os.path.basename(leader.directory)[:2])
         check("auto TLS: a restart", again.await_ready(), again.log())
         check_equal("it keeps its certificate", read(os.path.join(leader.directory, "fixtures/peer/cert.pem")), made)
         check("auto TLS: a put", "header" in members.call(again, "/v3/kv/put", {"key": encoded("a")}))
@@ -261,7 +261,7 @@ def auto_tls_and_discovery():
         }
         flags |= {"--discovery-cacert": registry.ca.cert}
         flags |= {"--discovery-cert": registry.client.cert, "--discovery-key": registry.client.key}
-        found = registry.start("found", free_port(), free_port(), flags)
+        found = registry.start("found", flags, free_port())
         check("discovery over TLS", found.await_ready() and "found all members" in found.log(), found.log())
 
 

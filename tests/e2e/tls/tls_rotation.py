@@ -121,7 +121,7 @@ def rotate(members, writer, new_ca):
 def main():
     with TlsMembers(CTL, SERVER, flags={"--election-timeout": "2000"}) as members:
         running = list(members.all.values())
-        term = members.status(running[0])["raftTerm"]
+        term = members.status_of(running[0])["raftTerm"]
         connect = socket.create_connection
         for member in running:
             use_tls(member.port, client_context(members.ca, members.client))
@@ -137,12 +137,11 @@ def main():
         count = len(writer.revisions)
         wait_until("all events come", lambda: all(w.has(lambda w: len(w.revisions) >= count) for w in watches), 60)
         check_equal("each watch has each write", sum(w.revisions == writer.revisions for w in watches), WATCHES)
-        check_equal("there was no election", {members.status(member)["raftTerm"] for member in running}, {term})
+        check_equal("there was no election", {members.status_of(member)["raftTerm"] for member in running}, {term})
 
-        name = next(name for name in members.all if name != members.leader())
-        old = members.all[name]
-        old.end()
-        again = members.start(name, old.port, old.peer_port)
+        name = next(name for name in members.all if name != members.leader_name())
+        members.stop(name)
+        again = members.start(name)
         check("the others accept a restarted member with the new files", again.await_ready(), again.log())
     end()
 
