@@ -83,6 +83,7 @@ etcdpp_add_long_test(exports_and_takeovers 20 [[SNAPSHOTS=1000 TAKEOVER_REQUESTS
 etcdpp_add_long_test(interrupted_restores 5 [[tests/e2e/run snapshots --seed $RANDOM --kills 1000]])
 etcdpp_add_long_test(restored_revisions 10 [[tests/e2e/run go_back --seed $RANDOM --restores 200]])
 etcdpp_add_long_test(random_backups 10 [[tests/e2e/run random_backups --seed $RANDOM --timelines 4 --steps 25 --restores 300 --audit-delay 11]])
+etcdpp_add_long_test(restores_through_long_outages 17 [[OUTAGE_SECONDS=310 tests/e2e/run restore_failures]])
 etcdpp_add_long_test(same_as_botocore 1 [[tests/e2e/run same_as_botocore --seed $RANDOM --cases 300]])
 etcdpp_add_long_test(random_backups_in_garage 3 [[tests/e2e/run random_backups --garage --seed $RANDOM --steps 25 --restores 100]])
 
