@@ -146,4 +146,18 @@ def before_the_repair():
         cluster.have("after the refill", KEYS)
 
 
-run(told_by_the_leader, overrides, under_a_floor, before_the_repair)
+def without_any_wal():
+    """Where it finds no WAL, etcd would start as an empty member with the old id, and vote for m3."""
+    with TwoDisks(CTL, SERVER) as cluster:
+        cluster.fill()
+        cluster.write_without_m3()
+        cluster.stop("m2", "m1")
+        with cluster.new_disk("m2-wal", "member/wal"):
+            cluster.refuses("no WAL", "--self-repair=refill", flags={"--self-repair": "off"})
+            cluster.other_programs_fail()
+            cluster.serve("m1", "m2", "m3")
+            cluster.have("after the refill", KEYS)
+            cluster.stop("m2")
+
+
+run(told_by_the_leader, overrides, under_a_floor, before_the_repair, without_any_wal)

@@ -88,6 +88,8 @@ def absent_wal_dir():
     for what in ("an absent directory", "an empty mount point"):
         error = refusal(what, Server(directory, "--wal-dir", log, wait=False))
         check(f"{what}: it says what to do", "mount it" in error, error)
+        steps = re.findall("mount it|member replace|snapshot restore|etcdppctl recover", error)
+        check_equal(f"{what}: one recipe for a lost disk follows", steps, ["mount it", "etcdppctl recover"])
         os.makedirs(log, exist_ok=True)
     os.rename(log + ".away", log)
     spoil(os.path.join(log, min(name for name in os.listdir(log) if name.endswith(".wal"))), KEYS[1])

@@ -70,7 +70,7 @@ bool MemberAnswer::files_deleted() const {
   return metrics.files_deleted || (status && std::ranges::count(status->errors(), text) != 0);
 }
 
-bool is_about_room(const std::string& error) { return error.starts_with("etcdpp: ") && error.contains(server::kFreeSpaceText); }
+bool is_about_room(const std::string& error) { return error.starts_with(base::wire_texts::kPrefix) && error.contains(server::kFreeSpaceText); }
 
 std::optional<std::string> lack_of_room(const pb::StatusResponse& status) {
   const auto error = std::ranges::find_if(status.errors(), is_about_room);
