@@ -129,10 +129,11 @@ class HistoryReader {
   }
 
   /// Reads what was added. The moments of all archives are known now.
-  base::Result<History> read() {
+  base::Result<History> read(const std::vector<std::string>& verified) {
     const Window window = window_of(history_.times, wanted_);
     for (Source& source : sources_) {
       const std::string scratch = scratch_ + "/log-" + std::to_string(history_.members.size());
+      source.places.verified = std::ranges::count(verified, source.places.directory) != 0;
       bool partial = false;
       if (how_much_ == ReadOf::kNeeded && source.chapter) {
         ETCDPP_ASSIGN(partial, leave_out(source.places, window, scratch + "-needed"));
@@ -257,11 +258,11 @@ class HistoryReader {
 }  // namespace
 
 base::Result<History> read_history(base::Env& env, const std::vector<std::string>& paths, const WantedState& wanted, ReadOf how_much, const std::string& scratch,
-                                   base::ProgressBar& progress) {
+                                   base::ProgressBar& progress, const std::vector<std::string>& verified) {
   HistoryReader reader(env, wanted, how_much, scratch, progress);
   for (const std::string& path : paths) reader.note_cluster(path);
   for (const std::string& path : paths) ETCDPP_TRY(reader.add(path));
-  ETCDPP_ASSIGN(History history, reader.read());
+  ETCDPP_ASSIGN(History history, reader.read(verified));
   if (history.members.empty()) {
     std::string why;
     for (const std::string& sentence : history.left_out) why += " " + sentence;

@@ -17,6 +17,8 @@ struct Places {
   /// A directory that need not have a log.
   std::string log;
   std::vector<std::string> databases;
+  /// The caller has verified the checksums of the databases.
+  bool verified = false;
 };
 Places places_in_data_directory(base::Env& env, const std::string& directory);
 

@@ -125,7 +125,7 @@ base::Result<MemberFiles> look_at(base::Env& env, const Places& places, Running 
     else files.unreadable.push_back("The log in " + places.log + " cannot be read: " + facts.error().message() + ".");
   }
   for (const std::string& path : places.databases) {
-    const auto state = inspect::database::state_of_file(env, path, progress);
+    const auto state = places.verified ? inspect::database::state_of_verified_file(env, path) : inspect::database::state_of_file(env, path, progress);
     if (!state) files.unreadable.push_back("The database " + path + " cannot be read: " + state.error().message() + ".");
     else if (state->in_use && running == Running::kRefuse) return refused;
     else if (state->in_use) files.unreadable.push_back("The database " + path + " is not used, because a member writes to it.");

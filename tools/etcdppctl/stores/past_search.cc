@@ -31,7 +31,8 @@ struct PastSearch {
     base::Env& env = base::posix_env();
     ETCDPP_TRY(env.make_directories(scratch));
     PastReport report{.dry_run = wish.dry_run};
-    ETCDPP_ASSIGN(report.history, recovery::read_history(env, paths, wish.state, how_much, scratch, progress));
+    ETCDPP_ASSIGN(report.history,
+                  recovery::read_history(env, paths, wish.state, how_much, scratch, progress, fetched.directories));
     add_times(report.history.times);
     recovery::PastStates states(env, clock, report.history, scratch, progress);
     ETCDPP_ASSIGN(report.doubts, states.check_snapshots());

@@ -19,12 +19,22 @@ base::Error wrong_snapshot() {
   return {packing::Errc::kDamaged, "it is not the base snapshot that its name describes"};
 }
 
-/// Overwrites a working file. It verifies the SHA-256 at the end of a base snapshot on the way, and leaves it out, so
-/// that later readers of the file do not compute it again.
+/// Without hardware support, the SHA-256 of a large base snapshot takes a third of the whole restore. A compressed
+/// object has the checksum of zstd over the same bytes.
+bool needs_sha256(const FetchJob& job) {
+  constexpr std::uint64_t kMaxCheapBytes = 64u << 20;
+  const bool is_compressed = job.item.stored_bytes < job.item.bytes;
+  return job.always_hash || job.item.bytes <= kMaxCheapBytes || !is_compressed;
+}
+
+/// Overwrites a working file. The SHA-256 at the end of a base snapshot is verified here if at all, and is left out of
+/// the file, so that later readers do not compute it again.
 class UnpackedFile final : public packing::Sink {
  public:
-  UnpackedFile(base::File& file, const Item& item, bool& write_failed)
-      : file_(file), item_(item), write_failed_(write_failed) {}
+  UnpackedFile(base::File& file, const FetchJob& job, bool& write_failed)
+      : file_(file), item_(job.item), write_failed_(write_failed) {
+    if (!item_.is_chunk() && needs_sha256(job)) hash_.emplace();
+  }
 
   base::Result<> write(base::BytesView bytes) override {
     if (!item_.is_chunk()) {
@@ -32,7 +42,7 @@ class UnpackedFile final : public packing::Sink {
         return wrong_snapshot();
       const base::BytesView content = bytes.substr(0, item_.bytes - bolt::Sha256::kSize - size_);
       stored_hash_ += bytes.substr(content.size());
-      hash_.add(content);
+      if (hash_) hash_->add(content);
       bytes = content;
     }
     size_ += bytes.size();
@@ -40,7 +50,8 @@ class UnpackedFile final : public packing::Sink {
   }
 
   base::Result<> finish() override {
-    if (!item_.is_chunk() && !std::ranges::equal(hash_.digest(), stored_hash_)) return wrong_snapshot();
+    if (!item_.is_chunk() && stored_hash_.size() != bolt::Sha256::kSize) return wrong_snapshot();
+    if (hash_ && !std::ranges::equal(hash_->digest(), stored_hash_)) return wrong_snapshot();
     return noted(file_.truncate(size_));
   }
 
@@ -54,7 +65,7 @@ class UnpackedFile final : public packing::Sink {
   const Item& item_;
   bool& write_failed_;
   std::uint64_t size_ = 0;
-  bolt::Sha256 hash_;
+  std::optional<bolt::Sha256> hash_;
   base::Bytes stored_hash_;
 };
 
@@ -110,23 +121,23 @@ base::Result<> Fetcher::run(std::span<const FetchJob> jobs, const Consumer& cons
 
 FetchedObject Fetcher::fetch(const FetchJob& job, unsigned thread) {
   FetchedObject fetched{.path = working_file(thread)};
-  fetched.status = download(job.item, *stores_[thread][job.item.store], fetched);
+  fetched.status = download(job, *stores_[thread][job.item.store], fetched);
   if (fetched.status)
     fetched.status = job.item.is_chunk() ? verify_fetched_chunk(options_.env, job, fetched)
                                          : verify_fetched_snapshot(options_.env, job.item, fetched.path);
   return fetched;
 }
 
-base::Result<> Fetcher::download(const Item& item, objects::Store& store, FetchedObject& fetched) const {
+base::Result<> Fetcher::download(const FetchJob& job, objects::Store& store, FetchedObject& fetched) const {
   const auto file = options_.env.open(fetched.path, base::OpenMode::kCreate);
   fetched.failed_locally = !file;
   if (!file) return file.error();
-  UnpackedFile sink(**file, item, fetched.failed_locally);
+  UnpackedFile sink(**file, job, fetched.failed_locally);
   std::uint64_t reported = 0;
   const auto report = [&](std::uint64_t done, std::uint64_t /*size*/) {
     options_.progress(done - std::exchange(reported, done));
   };
-  return store.get(path_of(options_.timeline, item), *packing::unpack(options_.identities, sink), report);
+  return store.get(path_of(options_.timeline, job.item), *packing::unpack(options_.identities, sink), report);
 }
 
 }  // namespace etcdpp::archive

@@ -21,6 +21,8 @@ struct FetchJob {
   Item item;
   std::uint64_t previous_index = 0;
   std::optional<std::uint64_t> previous_request{};
+  /// Verifies the SHA-256 of a base snapshot even if that is slow, and the checksum of zstd already covers it.
+  bool always_hash = false;
 };
 
 struct FetchedObject {
@@ -65,7 +67,7 @@ class Fetcher {
 
  private:
   std::string working_file(unsigned thread) const { return options_.path_prefix + std::to_string(thread); }
-  base::Result<> download(const Item& item, objects::Store& store, FetchedObject& fetched) const;
+  base::Result<> download(const FetchJob& job, objects::Store& store, FetchedObject& fetched) const;
 
   const Options options_;
   std::atomic<bool> cancelled_ = false;

@@ -64,7 +64,8 @@ class Reader::Transfer {
   /// Downloads objects that do not depend on each other. Base snapshots are large, so they take turns.
   base::Result<> fetch_each(const std::vector<Item>& items, const Fetcher::Consumer& consume) {
     std::vector<FetchJob> chunks, snapshots;
-    for (const Item& item : items) (item.is_chunk() ? chunks : snapshots).push_back({item});
+    for (const Item& item : items)
+      (item.is_chunk() ? chunks : snapshots).push_back({.item = item, .always_hash = true});
     ETCDPP_TRY(snapshots_.run(snapshots, consume));
     return chunks_.run(chunks, consume);
   }

@@ -83,6 +83,13 @@ base::Result<FileState> state_of_file(base::Env& env, const std::string& path, b
   return state;
 }
 
+base::Result<FileState> state_of_verified_file(base::Env& env, const std::string& path) {
+  ETCDPP_ASSIGN(const auto source, open_moving_source(env, path));
+  FileState state;
+  ETCDPP_TRY(read_rows(*source, state));
+  return state;
+}
+
 base::Result<FileState> position_of_file(base::Env& env, const std::string& path) {
   ETCDPP_ASSIGN(const std::string file, find_database(env, path));
   ETCDPP_ASSIGN(const auto source, open_moving_source(env, file));

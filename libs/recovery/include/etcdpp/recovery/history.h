@@ -53,8 +53,9 @@ struct History {
 /// started over without its data, only the chapters that it has archived since then count. To use an older chapter, pass its own path.
 /// If a data directory or a log is among the paths, and an archive has chapters of its cluster, those of other clusters are left out.
 /// `scratch` is a directory of the caller, as for survey(). kNeeded makes symbolic links in it, so it must then be on a real disk.
+/// `verified` lists those of the paths whose databases have just passed a checksum, and need no search for corruption.
 /// Errors: kNoData if a path contains no such files, kOtherCluster if the files belong to different clusters, and those of the system.
 base::Result<History> read_history(base::Env& env, const std::vector<std::string>& paths, const WantedState& wanted, ReadOf how_much, const std::string& scratch,
-                                   base::ProgressBar& progress);
+                                   base::ProgressBar& progress, const std::vector<std::string>& verified = {});
 
 }  // namespace etcdpp::recovery

@@ -40,6 +40,8 @@ struct FileState {
 
 /// Reads the whole file. Damage is not an error as long as some part of the file can be read.
 base::Result<FileState> state_of_file(base::Env& env, const std::string& path, base::ProgressBar& progress);
+/// The same without the search for corruption, for a file whose checksum the caller has verified.
+base::Result<FileState> state_of_verified_file(base::Env& env, const std::string& path);
 /// Reads only the ids, the index, the term and the members, and checks nothing else. It fails if the index is damaged.
 base::Result<FileState> position_of_file(base::Env& env, const std::string& path);
 
