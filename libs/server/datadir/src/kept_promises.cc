@@ -62,7 +62,8 @@ base::Result<> record_promises(const BootstrapOptions& options, repair::Promises
   const raft::HardState state = boot.raft_storage->hard_state();
   ETCDPP_ASSERT(promises.member_id == boot.member_id && promises.cluster_id == boot.cluster_id,
                 "the promises file gets the ids of the WAL");
-  ETCDPP_ASSERT(state.empty() || !promises.exceed(state), "a start never takes back a term or a vote");
+  ETCDPP_ASSERT(is_forced(config) || state.empty() || !promises.exceed(state),
+                "only a forced start takes back a term or a vote");
   promises.term = state.term;
   promises.vote = state.vote;
   promises.segment = wal::parse_segment_name(boot.log->tail_name())->sequence;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <etcdpp/base/random.h>
+#include <etcdpp/base/storage_fault.h>
 #include <etcdpp/config/duration.h>
 #include <etcdpp/config/write_advice.h>
 #include <etcdpp/state/errc.h>
@@ -48,7 +49,7 @@ base::Result<Archiver::Target> Archiver::Target::open(const config::Config& conf
                                                       const base::Clock& clock, base::Logger& logger) {
   auto recipients = packing::read_recipients(config.wal_archive_recipients, config.wal_archive_recipients_file);
   if (!recipients)
-    return base::Error(recipients.error().code, "the recipients of --wal-archive: " + recipients.error().context);
+    return recipients.error().with_context("the recipients of --wal-archive: " + recipients.error().context);
   Target target{.recipients = *std::move(recipients),
                 .deadline = std::make_shared<std::atomic<base::Instant>>(base::Instant::max())};
   const auto is_over = [&clock, deadline = target.deadline] { return clock.now() >= deadline->load(); };
@@ -57,7 +58,12 @@ base::Result<Archiver::Target> Archiver::Target::open(const config::Config& conf
     base::Logger& log = store == &target.for_shipper ? logger : base::null_logger();
     const auto warn = [&log](const std::string& text) { log.warn("--wal-archive: " + text); };
     auto opened = objects::open_store(config.wal_archive, {.env = &env, .cancelled = is_over, .warn = warn});
-    if (!opened) return opened.error().with_context("--wal-archive: " + opened.error().context);
+    if (!opened) {
+      const base::Error error = opened.error().with_context("--wal-archive: " + opened.error().context);
+      // Without a next step, an errno would get the advice for the data directory.
+      const bool lacks_step = base::is_system_error(error) && error.next_step.empty();
+      return lacks_step ? error.with_next_step("correct that flag, or the file that this error names") : error;
+    }
     *store = *std::move(opened);
   }
   return target;

@@ -55,6 +55,10 @@ class DataPaths {
   std::string restored() const { return in_member("RESTORED"); }
   /// Names the cluster's timeline in the WAL archive.
   std::string timeline() const { return in_member("LIFE"); }
+  /// When the entries were applied that are not archived yet.
+  std::string archive_times() const { return in_member("ARCHIVE-TIMES"); }
+  /// The ages of the archive's base snapshots, for its retention.
+  std::string archive_ages() const { return in_member("ARCHIVE-AGES"); }
   /// A pending request of `etcdppctl auth reset-root`.
   std::string reset_root() const { return in_member(kResetRoot); }
 

@@ -7,6 +7,7 @@
 
 #include <etcdpp/archive/listing.h>
 #include <etcdpp/archive/upload.h>
+#include <etcdpp/base/data_paths.h>
 
 namespace etcdpp::archive {
 
@@ -35,7 +36,9 @@ class Retention {
  public:
   /// A period of zero keeps everything.
   Retention(const Writer& writer, base::Duration period)
-      : writer_(writer), period_(period), path_(writer.member_directory + "/ARCHIVE-AGES") {}
+      : writer_(writer),
+        period_(period),
+        path_(base::DataPaths::of_member_dir(writer.member_directory).archive_ages()) {}
 
   /// Starts timing the snapshots that are new in this listing, and forgets those that are gone.
   void observe(const Listing& listing);

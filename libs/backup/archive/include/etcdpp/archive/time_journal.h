@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <etcdpp/archive/upload.h>
+#include <etcdpp/base/data_paths.h>
 
 namespace etcdpp::archive {
 
@@ -17,7 +18,8 @@ namespace etcdpp::archive {
 /// Threads: one at a time.
 class TimeJournal {
  public:
-  explicit TimeJournal(const Writer& writer) : writer_(writer), path_(writer.member_directory + "/ARCHIVE-TIMES") {}
+  explicit TimeJournal(const Writer& writer)
+      : writer_(writer), path_(base::DataPaths::of_member_dir(writer.member_directory).archive_times()) {}
 
   /// Returns what the previous process saved, unless the WAL was replaced since. Call it before the WAL grows.
   std::vector<Applied> load() const;
