@@ -5,6 +5,7 @@ usage: bad_reads.py <etcdppctl> <etcdppd> [part ...]
 """
 
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -38,20 +39,27 @@ def clean_scrub_withdraws_the_finding():
         check("it has not stopped", "stops for a repair" not in member.log(), member.log())
 
 
+def strace_works():
+    return shutil.which("strace") and not subprocess.run(["strace", "-o", "/dev/null", "true"], check=False).returncode
+
+
+def under_strace(cluster, options):
+    """Returns a program that runs m1, and applies these options to the reads of its database."""
+    program, path = cluster.path("traced"), database(cluster.directory("m1"))
+    program.write_text(f'#!/bin/sh\nexec strace -D -f -P "{path}" -e trace=pread64 {options} "{SERVER}" "$@"\n')
+    program.chmod(0o755)
+    return program
+
+
 def outage_during_the_start():
-    if not shutil.which("strace") or subprocess.run(["strace", "-o", "/dev/null", "true"], check=False).returncode:
+    if not strace_works():
         return skip("failing reads", "strace does not work here")
     with LaggingCluster(CTL, SERVER, count=1) as cluster:
         cluster.serve("m1")
         put(cluster.all["m1"], *KEYS)
         cluster.stop("m1")
         # All reads of the database fail until the tracer ends.
-        faults = "-e inject=pread64:error=EIO -e trace=pread64"
-        traced = cluster.path("traced")
-        path = database(cluster.directory("m1"))
-        traced.write_text(f'#!/bin/sh\nexec strace -D -f -o /dev/null -P "{path}" {faults} "{SERVER}" "$@"\n')
-        traced.chmod(0o755)
-        member = cluster.start("m1", server=traced)
+        member = cluster.start("m1", server=under_strace(cluster, "-o /dev/null -e inject=pread64:error=EIO"))
         cluster.await_line("m1", "trying again before it counts as damaged")
         with open(f"/proc/{member.process.pid}/status") as status:
             tracer = next(int(line.split()[1]) for line in status if line.startswith("TracerPid"))
@@ -62,20 +70,54 @@ def outage_during_the_start():
         return check_equal("it has kept its files", set_aside(cluster.directory("m1")), [])
 
 
-def corrupt_donor():
+def outage_during_the_scrub():
+    if not strace_works():
+        return skip("failing reads", "strace does not work here")
+    with LaggingCluster(CTL, SERVER, count=1) as cluster:
+        cluster.serve("m1")
+        put(cluster.all["m1"], *KEYS)
+        cluster.stop("m1")
+        # strace counts for each thread, and only the scrub reads the database this often.
+        faults = f'-o "{cluster.path("reads")}" -e inject=pread64:error=EIO:when=50'
+        cluster.serve("m1", flags={"--scrub-interval": "50ms"}, server=under_strace(cluster, faults))
+        member = cluster.all["m1"]
+        wait_until("a read fails", lambda: "INJECTED" in cluster.path("reads").read_text())
+        passes = metric(member, "etcdpp_scrub_passes_total")
+        wait_until("more scrubs", lambda: metric(member, "etcdpp_scrub_passes_total") > passes + 2)
+        return check("nothing counts as damage", "found damage" not in member.log(), member.log())
+
+
+def corrupt_row(path):
+    spoil(path, KEYS[-1])
+
+
+def corrupt_page(path):
+    """Zeroes a leaf. LMDB would end the process if it met that page in its memory map."""
+    size = os.sysconf("SC_PAGE_SIZE")
+    with open(path, "r+b", buffering=0) as file:
+        for found in re.finditer(f"{KEYS[-1]}:{VALUE}".encode(), file.read(4 << 20)):
+            os.pwrite(file.fileno(), bytes(size), found.start() // size * size)
+
+
+def donor_survives(damage):
     with LaggingCluster(CTL, SERVER) as cluster:
         cluster.fill(SHORT_WAL)
         cluster.stop("m3")
-        put(cluster.all["m1"], *[KEYS[-1]] * 100)
+        put(cluster.all["m1"], *[KEYS[0]] * 70, KEYS[-1], *[KEYS[0]] * 70)
         cluster.stop("m1")
         cluster.serve("m1", flags=SHORT_WAL | {"--self-repair": "off", "--election-timeout": 3000})
         donor = cluster.all["m1"]
         cluster.make_leader("m1")
-        spoil(database(cluster.directory("m1")), KEYS[1])
+        damage(database(cluster.directory("m1")))
         cluster.serve("m3", flags=SHORT_WAL)
         cluster.have("from another donor", KEYS, ["m3"])
         check("the first transfer has failed", "failed to send database snapshot" in donor.log(), donor.log())
         check_equal("the donor runs, and knows its damage", metric(donor, "etcdpp_repair_waiting"), 1)
 
 
-run(clean_scrub_withdraws_the_finding, outage_during_the_start, corrupt_donor)
+def corrupt_donor():
+    donor_survives(corrupt_row)
+    donor_survives(corrupt_page)
+
+
+run(clean_scrub_withdraws_the_finding, outage_during_the_start, outage_during_the_scrub, corrupt_donor)
