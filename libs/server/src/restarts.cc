@@ -43,7 +43,7 @@ std::function<void(const base::Error&)> restart_or_fail(const Server::Options& o
     }
     if (restart && mode != "off" && shows_damage(error)) restart({}, true);
     if (restart && mode == "replace" && error.code == raft::Errc::kLostEntries)
-      restart(encode_finding({FindingKind::kRolledBack, error.message()}), true);
+      restart(encode_finding({FindingKind::kRolledBack, error.cause()}), true);
     if (fail) fail(error);
   };
 }

@@ -196,7 +196,7 @@ void RaftLoop::message_refused(raft::NodeId from, raft::MessageType type, const 
   if (why.code == raft::Errc::kLostEntries) {
     ports_.failure.report("the log of this member has lost entries that it had acknowledged",
                           base::Error(why.code, fmt::format("{}. The data directory is probably an old copy, or was emptied. This member must not take part any more, because it could vote away "
-                                                            "what others rely on: {}", why.context, way_to_replace(*apply_, ports_.member.member_id))));
+                                                            "what others rely on", why.context)).with_next_step(way_to_replace(*apply_, ports_.member.member_id)));
     return;
   }
   ports_.logger.debug("raft message refused",
