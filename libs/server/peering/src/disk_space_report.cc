@@ -24,21 +24,21 @@ net::HttpResponse take_disk_space_report(Member& member, const net::HttpRequest&
   const auto sender = std::ranges::find_if(
       members, [&](const auto& known) { return base::hex(known.first) == request.header(kSenderHeader); });
   if (sender == members.end()) return net::HttpResponse::text(404, "the sender is not a member\n");
-  for (const DiskSpace room : {DiskSpace::kEnough, DiskSpace::kDiskFull, DiskSpace::kReserve, DiskSpace::kNone}) {
-    if (request.header(kDiskSpaceHeader) != std::to_string(std::to_underlying(room))) continue;
-    member.on_peer_disk_space(sender->first, room);
+  for (const DiskSpace space : {DiskSpace::kEnough, DiskSpace::kDiskFull, DiskSpace::kReserve, DiskSpace::kNone}) {
+    if (request.header(kDiskSpaceHeader) != std::to_string(std::to_underlying(space))) continue;
+    member.on_peer_disk_space(sender->first, space);
     return net::HttpResponse::text(200, "");
   }
-  return net::HttpResponse::text(400, "the room is not one of 0 to 3\n");
+  return net::HttpResponse::text(400, "X-Etcdpp-Room must be 0, 1, 2 or 3\n");
 }
 
 }  // namespace
 
-net::OutgoingRequest disk_space_report(raft::NodeId self, DiskSpace room) {
+net::OutgoingRequest disk_space_report(raft::NodeId self, DiskSpace space) {
   net::OutgoingRequest request;
   request.method = "POST";
   request.target = kDiskSpacePath;
-  request.headers = {{kSenderHeader, base::hex(self)}, {kDiskSpaceHeader, std::to_string(std::to_underlying(room))}};
+  request.headers = {{kSenderHeader, base::hex(self)}, {kDiskSpaceHeader, std::to_string(std::to_underlying(space))}};
   return request;
 }
 

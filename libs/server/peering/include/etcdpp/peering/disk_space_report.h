@@ -11,7 +11,7 @@ class Member;
 
 /// Builds `POST /etcdpp/room`, which tells a peer whether this member is running out of disk space. etcd and older
 /// releases respond with 404, which is harmless.
-net::OutgoingRequest disk_space_report(raft::NodeId self, DiskSpace room);
+net::OutgoingRequest disk_space_report(raft::NodeId self, DiskSpace space);
 
 /// Passes the reports of peers to `member`.
 void add_disk_space_endpoint(net::HttpServer& server, Member& member);
