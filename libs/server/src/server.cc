@@ -580,8 +580,8 @@ void Server::Running::finish_replacement() {
 void Server::Running::stop() {
   if (stopped_.exchange(true)) return;
   logger_.info("closing etcd server", {{"name", config_.name}, {"data-dir", config_.effective_data_dir()}});
-  if (scrub_) scrub_->stop();
   if (repairs_) repairs_->stop();
+  if (scrub_) scrub_->stop();
   if (restore_guard_) restore_guard_->stop();
   hand_over();
   std::vector<std::unique_ptr<net::Listener>> listeners;

@@ -78,7 +78,7 @@ def outage_during_the_scrub():
         put(cluster.all["m1"], *KEYS)
         cluster.stop("m1")
         # strace counts for each thread, and only the scrub reads the database this often.
-        faults = f'-o "{cluster.path("reads")}" -e inject=pread64:error=EIO:when=50'
+        faults = f'-o "{cluster.path("reads")}" -e inject=pread64:error=EIO:when=30'
         cluster.serve("m1", flags={"--scrub-interval": "50ms"}, server=under_strace(cluster, faults))
         member = cluster.all["m1"]
         wait_until("a read fails", lambda: "INJECTED" in cluster.path("reads").read_text())

@@ -82,7 +82,9 @@ def one_intact_database():
         corrupt_databases(cluster, "m1", "m3")
         for name in ("m1", "m3"):
             await_second_start(cluster.all[name])
-            check_equal(f"{name} has the old value", cluster.all[name].ctl("get", "old", "--rev=2"), (0, f"old\nold:{VALUE}\n"))
+            check_equal(
+                f"{name} has the old value", cluster.all[name].ctl("get", "old", "--rev=2"), (0, f"old\nold:{VALUE}\n")
+            )
         check_equal("the repairs", [repairs_of(cluster, name) for name in ALL], [["refill"], [], ["refill"]])
 
 

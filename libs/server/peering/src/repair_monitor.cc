@@ -82,8 +82,9 @@ base::Result<> RepairMonitor::report(repair::Finding finding) {
 }
 
 void RepairMonitor::withdraw_damage() {
-  withdraw(Kind::kDatabase);
   withdraw(Kind::kLog);
+  // A transfer may have found corruption in the page cache, or in pages that the scrub had already passed.
+  if (has(Kind::kDatabase) && verify_database()) withdraw(Kind::kDatabase);
 }
 
 bool RepairMonitor::has(Kind kind) {
@@ -131,6 +132,7 @@ void RepairMonitor::run_repair() {
     }
     if (outcome == PendingRepair::Outcome::kImpossible) return give_up();
     if (outcome == PendingRepair::Outcome::kRestart) {
+      if (!threads_.sleep({})) return;  // a shutdown must not turn into a restart
       logger.warn("this member stops for a repair, and starts again", {{"finding", finding->what}});
       return ports_.restart(*finding);
     }

@@ -50,7 +50,8 @@ class RepairMonitor {
   /// Reports corruption or requests a refill, and returns at once. An error says why there will be no repair. Reasons
   /// that turn up later are logged. In both cases, the member keeps running.
   base::Result<> report(repair::Finding finding);
-  /// Withdraws the reports of corruption, because the files have been verified since. A requested refill stays.
+  /// Call it after a clean scrub. It withdraws the reports of corruption, but verifies a suspect database once more,
+  /// which blocks until done or until stop(). A requested refill stays.
   void withdraw_damage();
 
  private:
