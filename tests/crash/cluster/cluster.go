@@ -62,14 +62,14 @@ type Options struct {
 	// Environment returns further variables for a member with this data directory. Nil: none.
 	Environment func(dataDir string) []string
 	// Authority gives all ports mutual TLS, unless it is nil. The Client of a member then has the certificate of the user root.
-	Authority *Authority
+	Authority *harness.Authority
 }
 
 // New prepares a cluster.
 func New(options Options) (*Cluster, error) {
 	c := &Cluster{options: options, processes: map[string]int{}, machines: map[string]*Machine{}}
 	if options.Authority != nil {
-		flags, err := options.Authority.memberFlags(options.Folder)
+		flags, err := options.Authority.MemberFlags(options.Folder, "member", "--", "--peer-")
 		if err != nil {
 			return nil, err
 		}
@@ -122,7 +122,7 @@ func (c *Cluster) tlsOf(user string) *tls.Config {
 	if c.options.Authority == nil {
 		return nil
 	}
-	return c.options.Authority.Client(user)
+	return c.options.Authority.Client(c.options.Authority.Issue(user))
 }
 
 func (c *Cluster) newPorts(name string) (*Door, *harness.Ports, error) {

@@ -74,7 +74,7 @@ func newDecay(t *testing.T, others, version string) *decay {
 		Programs:    []string{harness.Subject(t), others, others},
 		Flags:       []string{"--snapshot-count=100", "--bcrypt-cost=4"},
 		Direct:      true,
-		Authority:   NewAuthority(),
+		Authority:   harness.NewAuthority(),
 		Environment: func(string) []string { return environment },
 	})
 	users := &migration{}

@@ -110,7 +110,7 @@ func newMigration(t *testing.T, etcd, version string) *migration {
 	c := start(t, Options{
 		Programs:  []string{etcd, etcd, etcd},
 		Direct:    true,
-		Authority: NewAuthority(),
+		Authority: harness.NewAuthority(),
 		// Both programs get the same settings.
 		Flags: []string{"--snapshot-count=100", "--experimental-snapshot-catchup-entries=100", "--bcrypt-cost=4",
 			"--experimental-initial-corrupt-check=true"},
@@ -139,7 +139,7 @@ func (g *migration) enableUsers() {
 	for _, m := range c.Members {
 		endpoints = append(endpoints, m.Endpoint())
 	}
-	g.guest, err = clientv3.New(clientv3.Config{Endpoints: endpoints, TLS: c.options.Authority.Client(""), Username: "guest", Password: "secret",
+	g.guest, err = clientv3.New(clientv3.Config{Endpoints: endpoints, TLS: c.tlsOf(""), Username: "guest", Password: "secret",
 		Logger: zap.NewNop(), DialOptions: []grpc.DialOption{QuickReconnection}})
 	g.must("log in", err)
 	g.t.Cleanup(func() { g.guest.Close() })

@@ -54,8 +54,8 @@ func TestCVE_2018_16886_TheGatewayLendsNobodyTheNameOfTheMember(t *testing.T) {
 	c := guarded(t, 1)
 	url := "https://" + c.secure + "/v3/kv/put"
 	contains(t, fetch(plain, "POST", c.ClientURL+"/v3/kv/put", putJSON), "400 ", noUser)
-	contains(t, fetch(httpsAs(issue("", &authority)), "POST", url, putJSON), "400 ", noUser)
-	contains(t, fetch(httpsAs(issue("root", &authority)), "POST", url, putJSON), "400 CommonName of client")
+	contains(t, fetch(httpsAs(authority.Issue("")), "POST", url, putJSON), "400 ", noUser)
+	contains(t, fetch(httpsAs(authority.Issue("root")), "POST", url, putJSON), "400 CommonName of client")
 }
 
 // stoppedMember returns the data directory of a member that has run, and its log.
@@ -174,7 +174,7 @@ func TestGHSA_9gp7_ABadSizeFromDiscoveryIsNoCrash(t *testing.T) {
 func TestGHSA_5x4g_WeakCiphersAreRefused(t *testing.T) {
 	c := guarded(t, 1)
 	handshake := func(version, suite uint16) error {
-		config := clientTLS(issue("ann", &authority))
+		config := authority.Client(authority.Issue("ann"))
 		config.MinVersion, config.MaxVersion, config.CipherSuites = version, version, []uint16{suite}
 		conn, err := tls.Dial("tcp", c.secure, config)
 		if err == nil {
@@ -204,7 +204,7 @@ func TestGHSA_vjg6_AFailedLoginIsLoggedWithItsReason(t *testing.T) {
 	must(c.UserAdd(c.root, &pb.AuthUserAddRequest{Name: "none", Options: &authpb.UserAddOptions{NoPassword: true}}))
 	for name, reason := range map[string]string{"root": loginFailed, "none": "auth: authentication failed, password was given for no password user"} {
 		refused(t, reason)(c.Authenticate(c.nobody, &pb.AuthenticateRequest{Name: name, Password: "wrong"}))
-		eventually(t, "the log has the failure", func() bool { return strings.Contains(c.wholeLog(), `"error":"`+reason) })
+		harness.Eventually(t, "the log has the failure", func() bool { return strings.Contains(c.wholeLog(), `"error":"`+reason) })
 		contains(t, c.wholeLog(), `"msg":"invalid authentication was requested","user":"`+name+`","remote":"127.0.0.1:`)
 	}
 }
@@ -278,12 +278,12 @@ func TestCVE_2026_44283_OptionsOfAPutInATransactionAreJudged(t *testing.T) {
 }
 
 func TestGHSA_3wh4_ARevokedCertificateOpensNeitherOfTwoPorts(t *testing.T) {
-	revoked, good := issue("root", &authority), issue("root", &authority)
+	revoked, good := authority.Issue("root"), authority.Issue("root")
 	list := &x509.RevocationList{Number: big.NewInt(1), NextUpdate: time.Now().Add(time.Hour)}
 	list.RevokedCertificateEntries = []x509.RevocationListEntry{{SerialNumber: revoked.Leaf.SerialNumber, RevocationTime: time.Now()}}
 	web := fmt.Sprintf("https://%s:%d", harness.Loopback, harness.FreePorts(t).Client)
 	c := guarded(t, 1, "--listen-client-http-urls="+web,
-		"--client-crl-file="+writeFile(t, must(x509.CreateRevocationList(rand.Reader, list, authority.Leaf, authority.PrivateKey.(crypto.Signer)))))
+		"--client-crl-file="+writeFile(t, must(x509.CreateRevocationList(rand.Reader, list, authority.Root.Leaf, authority.Root.PrivateKey.(crypto.Signer)))))
 	for certificate, accepted := range map[*tls.Certificate]bool{&revoked: false, &good: true} {
 		_, overGRPC := pb.NewKVClient(c.connectAs(t, *certificate)).Range(c.nobody, span("k", ""))
 		_, overHTTP := httpsAs(*certificate).Head(web + "/version")

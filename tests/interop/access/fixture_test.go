@@ -4,23 +4,15 @@ package access
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
 	"encoding/pem"
 	"fmt"
 	"io"
-	"math/big"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -66,15 +58,6 @@ func refused(t *testing.T, want string) func(any, error) {
 
 func allowed(t *testing.T) func(any, error) { return refused(t, "") }
 
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !holds(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("this does not happen: %s", what)
-		}
-	}
-}
-
 func writeFile(t *testing.T, content []byte) string {
 	path := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(path, content, 0o600); err != nil {
@@ -87,37 +70,7 @@ func pemOf(kind string, der []byte) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})
 }
 
-// issue makes a certificate for both usages on loopback. Without an issuer, it is that of an authority.
-func issue(name string, issuer *tls.Certificate) tls.Certificate {
-	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
-	template := &x509.Certificate{
-		SerialNumber: must(rand.Int(rand.Reader, big.NewInt(1<<62))), Subject: pkix.Name{CommonName: name, Organization: []string{"test"}},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour), BasicConstraintsValid: true,
-		IPAddresses: []net.IP{net.ParseIP(harness.Loopback)}, KeyUsage: x509.KeyUsageDigitalSignature,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
-	}
-	if issuer == nil {
-		template.IsCA, template.KeyUsage = true, x509.KeyUsageCertSign|x509.KeyUsageCRLSign
-		issuer = &tls.Certificate{Leaf: template, PrivateKey: key}
-	}
-	der := must(x509.CreateCertificate(rand.Reader, template, issuer.Leaf, key.Public(), issuer.PrivateKey))
-	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: must(x509.ParseCertificate(der))}
-}
-
-var authority = issue("authority", nil)
-
-func clientTLS(certificate tls.Certificate) *tls.Config {
-	roots := x509.NewCertPool()
-	roots.AddCert(authority.Leaf)
-	return &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{certificate}}
-}
-
-// tlsFlags give a member a certificate whose common name is root, which no client may ever profit from.
-func tlsFlags(t *testing.T) []string {
-	own := issue("root", &authority)
-	both := writeFile(t, append(pemOf("CERTIFICATE", own.Leaf.Raw), pemOf("PRIVATE KEY", must(x509.MarshalPKCS8PrivateKey(own.PrivateKey)))...))
-	return []string{"--cert-file", both, "--key-file", both, "--client-cert-auth", "--trusted-ca-file", writeFile(t, pemOf("CERTIFICATE", authority.Leaf.Raw))}
-}
+var authority = harness.NewAuthority()
 
 func jwtFlag(t *testing.T) string {
 	return "--auth-token=jwt,sign-method=HS256,ttl=1h,priv-key=" + writeFile(t, []byte(secret))
@@ -140,7 +93,7 @@ type member struct {
 }
 
 func (m *member) connectAs(t *testing.T, certificate tls.Certificate) *grpc.ClientConn {
-	conn := must(grpc.NewClient("passthrough:///"+m.secure, grpc.WithTransportCredentials(credentials.NewTLS(clientTLS(certificate)))))
+	conn := must(grpc.NewClient("passthrough:///"+m.secure, grpc.WithTransportCredentials(credentials.NewTLS(authority.Client(certificate)))))
 	t.Cleanup(func() { conn.Close() })
 	return conn
 }
@@ -157,7 +110,9 @@ type cluster struct {
 func newMember(t *testing.T, program string, options harness.Options) *member {
 	m := &member{secure: fmt.Sprintf("%s:%d", harness.Loopback, harness.FreePorts(t).Client)}
 	urls := fmt.Sprintf("--listen-client-urls=http://%s:%d,https://%s", harness.Loopback, options.Ports.Client, m.secure)
-	options.Flags = slices.Concat([]string{urls, "--bcrypt-cost=4", "--unsafe-no-fsync", "--strict-reconfig-check=false"}, tlsFlags(t), options.Flags)
+	// The member's own certificate names root, which must never give a client any rights.
+	tlsFlags := must(authority.MemberFlags(t.TempDir(), "root", "--"))
+	options.Flags = slices.Concat([]string{urls, "--bcrypt-cost=4", "--unsafe-no-fsync", "--strict-reconfig-check=false"}, tlsFlags, options.Flags)
 	options.LogFile = filepath.Join(t.TempDir(), "log")
 	m.Server = harness.New(t, program, options)
 	m.conn = m.Conn(t)
@@ -169,28 +124,15 @@ func newMember(t *testing.T, program string, options harness.Options) *member {
 // startCluster starts one member for each program, without users.
 func startCluster(t *testing.T, programs []string, flags ...string) *cluster {
 	c := &cluster{t: t, nobody: t.Context(), root: t.Context()}
-	var ports []*harness.Ports
-	var initial []string
-	for i := range programs {
-		ports = append(ports, harness.FreePorts(t))
-		initial = append(initial, fmt.Sprintf("m%d=http://%s:%d", i, harness.Loopback, ports[i].Peer))
-	}
 	if len(programs) > 1 {
 		flags = append([]string{"--election-timeout=3000"}, flags...) // the leader shall stay on a busy machine
 	}
-	var started sync.WaitGroup
-	for i, program := range programs {
-		m := newMember(t, program, harness.Options{Name: fmt.Sprint("m", i), Ports: ports[i], InitialCluster: strings.Join(initial, ","), Flags: flags})
+	harness.StartCluster(t, programs, func(program string, options harness.Options) *harness.Server {
+		options.Flags = flags
+		m := newMember(t, program, options)
 		c.members = append(c.members, m)
-		started.Go(func() {
-			if err := m.Start(); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	if started.Wait(); t.Failed() {
-		t.FailNow()
-	}
+		return m.Server
+	})
 	for i, m := range c.members {
 		if answer := must(m.Status(c.nobody, &pb.StatusRequest{})); answer.Leader == answer.Header.MemberId {
 			c.members[0], c.members[i] = m, c.members[0]
@@ -342,7 +284,7 @@ func fetch(client *http.Client, method, url, body string, headers ...string) str
 var plain = &http.Client{Timeout: time.Minute}
 
 func httpsAs(certificate tls.Certificate) *http.Client {
-	return &http.Client{Timeout: time.Minute, Transport: &http.Transport{TLSClientConfig: clientTLS(certificate)}}
+	return &http.Client{Timeout: time.Minute, Transport: &http.Transport{TLSClientConfig: authority.Client(certificate)}}
 }
 
 func contains(t *testing.T, text string, parts ...string) {

@@ -109,7 +109,7 @@ func newSide(t *testing.T, program string, signedTokens bool) *side {
 		add("token of an absent user", signed(jwt.MapClaims{"username": "absent", "revision": now}))
 	}
 	for _, certified := range [][2]string{{"keyless", ""}, {"root", ""}, {"absent", ""}, {"", ""}, {"root", "reader"}} {
-		certificate := issue(certified[0], &authority)
+		certificate := authority.Issue(certified[0])
 		who := caller{name: "CN " + certified[0], client: httpsAs(certificate)}
 		if certified[1] != "" {
 			who.name, who.token = "token of "+certified[1]+" beside a certificate", c.token(certified[1])

@@ -164,7 +164,7 @@ func TestPathLeasesWithManyKeysAtLeaderAndFollower(t *testing.T) {
 
 func TestPathGatewayNeverHasTheIdentityOfACertificate(t *testing.T) {
 	c := guarded(t, 1)
-	root := issue("root", &authority)
+	root := authority.Issue("root")
 	// Go sends no Accept header, and this older route passes the refusal of certificates with a name.
 	contains(t, fetch(httpsAs(root), "POST", "https://"+c.secure+"/v3beta/kv/range", `{"key":"YQ=="}`), "400 ", noUser)
 	kv := pb.NewKVClient(c.connectAs(t, root))
@@ -193,7 +193,7 @@ func TestPathPromotionThroughThePeerPort(t *testing.T) {
 	contains(t, fetch(plain, "POST", promote, ""), "403 ", noUser)
 	contains(t, fetch(plain, "POST", promote, "", "Authorization", "bad"), "401 ", invalidToken)
 	contains(t, fetch(plain, "POST", promote, "", "Authorization", c.token("ann")), "403 ", denied)
-	eventually(t, "root promotes the learner through a follower", func() bool {
+	harness.Eventually(t, "root promotes the learner through a follower", func() bool {
 		_, err := c.members[1].MemberPromote(c.root, &pb.MemberPromoteRequest{ID: added.Member.ID})
 		return err == nil
 	})
@@ -225,11 +225,11 @@ func TestPathOnlyExpiryActsAsRoot(t *testing.T) {
 		refused(t, want)(locks.Lock(who, &v3lockpb.LockRequest{Name: []byte("x"), Lease: 1}))
 		refused(t, want)(locks.Unlock(who, &v3lockpb.UnlockRequest{Key: []byte("x")}))
 	}
-	eventually(t, "a key is put before its short lease ends", func() bool {
+	harness.Eventually(t, "a key is put before its short lease ends", func() bool {
 		_, err := c.Put(c.root, putOf("x", must(c.LeaseGrant(c.root, &pb.LeaseGrantRequest{TTL: 1})).ID))
 		return err == nil
 	})
-	eventually(t, "the key expires", func() bool { return must(c.Range(c.root, span("x", ""))).Count == 0 })
+	harness.Eventually(t, "the key expires", func() bool { return must(c.Range(c.root, span("x", ""))).Count == 0 })
 }
 
 func TestPathDebugVarsHideThePasswordOfDiscovery(t *testing.T) {

@@ -62,7 +62,7 @@ func TestEveryAlgorithmOfJWTWorksBothWays(t *testing.T) {
 }
 
 func TestMemberWithOnlyAPublicKeyRefusesLoginsAndForgedAlgorithms(t *testing.T) {
-	own := issue("signer", &authority)
+	own := authority.Issue("signer")
 	public := pemOf("CERTIFICATE", own.Leaf.Raw)
 	c := startCluster(t, []string{harness.Subject(t)}, "--auth-token=jwt,sign-method=ES256,pub-key="+writeFile(t, public))
 	c.addRoot()
@@ -80,7 +80,7 @@ func TestWithoutTokensOnlyCertificatesNameUsers(t *testing.T) {
 	c := startCluster(t, []string{harness.Subject(t)}, "--auth-token=")
 	c.addRoot()
 	refused(t, loginFailed)(c.Authenticate(c.nobody, &pb.AuthenticateRequest{Name: "root", Password: password}))
-	allowed(t)(pb.NewKVClient(c.connectAs(t, issue("root", &authority))).Put(c.nobody, putOf("k", 0)))
+	allowed(t)(pb.NewKVClient(c.connectAs(t, authority.Issue("root"))).Put(c.nobody, putOf("k", 0)))
 }
 
 func TestBadTokenOptionsEndTheStart(t *testing.T) {

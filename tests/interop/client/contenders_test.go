@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -50,25 +51,11 @@ func TestFiftyContenders(t *testing.T) {
 
 func newArena(t *testing.T) *arena {
 	a := &arena{T: t}
-	ports := []*harness.Ports{harness.FreePorts(t), harness.FreePorts(t), harness.FreePorts(t)}
-	var initial []string
-	for i, p := range ports {
-		initial = append(initial, fmt.Sprintf("m%d=http://127.0.0.1:%d", i, p.Peer))
-	}
-	var started sync.WaitGroup
-	for i, p := range ports {
-		url := fmt.Sprintf("https://127.0.0.1:%d", p.Client)
-		member := harness.New(t, harness.Subject(t), harness.Options{
-			Name: fmt.Sprintf("m%d", i), Ports: p, InitialCluster: strings.Join(initial, ","),
-			Flags: []string{"--listen-client-urls", url, "--advertise-client-urls", url, "--auto-tls", "--bcrypt-cost=4"}})
-		a.members = append(a.members, member)
-		started.Go(func() {
-			if err := member.Start(); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	started.Wait()
+	a.members = harness.StartCluster(t, slices.Repeat([]string{harness.Subject(t)}, 3), func(program string, options harness.Options) *harness.Server {
+		url := fmt.Sprintf("https://127.0.0.1:%d", options.Ports.Client)
+		options.Flags = []string{"--listen-client-urls", url, "--advertise-client-urls", url, "--auto-tls", "--bcrypt-cost=4"}
+		return harness.New(t, program, options)
+	})
 	enableUsers(t, a.connect(a.members[0], ""), "locks/")
 	for _, member := range a.members {
 		a.clients = append(a.clients, a.connect(member, "ann"))
@@ -90,29 +77,16 @@ func (a *arena) connect(member *harness.Server, user string) *clientv3.Client {
 	return client
 }
 
-// persist repeats a call at random members until it succeeds.
-func persist[T any](a *arena, call func(context.Context, *clientv3.Client) (T, error)) T {
-	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(20 * time.Millisecond) {
-		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-		answer, err := call(ctx, a.clients[rand.IntN(len(a.clients))])
-		cancel()
-		if err == nil {
-			return answer
-		}
-		if time.Now().After(deadline) {
-			panic(fmt.Sprintf("a call fails for two minutes: %v", err))
-		}
-	}
-}
+func (a *arena) anyClient() *clientv3.Client { return a.clients[rand.IntN(len(a.clients))] }
 
 func (a *arena) grant() clientv3.LeaseID {
-	return persist(a, func(ctx context.Context, c *clientv3.Client) (*clientv3.LeaseGrantResponse, error) {
+	return harness.Retry(a.anyClient, func(ctx context.Context, c *clientv3.Client) (*clientv3.LeaseGrantResponse, error) {
 		return c.Grant(ctx, leaseSeconds)
 	}).ID
 }
 
 func (a *arena) revoke(lease clientv3.LeaseID) {
-	persist(a, func(ctx context.Context, c *clientv3.Client) (any, error) {
+	harness.Retry(a.anyClient, func(ctx context.Context, c *clientv3.Client) (any, error) {
 		if _, err := c.Revoke(ctx, lease); err != nil && !strings.Contains(err.Error(), "lease not found") {
 			return nil, err
 		}
@@ -122,7 +96,7 @@ func (a *arena) revoke(lease clientv3.LeaseID) {
 
 // queue has the keys of the lock, the oldest first.
 func (a *arena) queue() *clientv3.GetResponse {
-	return persist(a, func(ctx context.Context, c *clientv3.Client) (*clientv3.GetResponse, error) {
+	return harness.Retry(a.anyClient, func(ctx context.Context, c *clientv3.Client) (*clientv3.GetResponse, error) {
 		return c.Get(ctx, lockName+"/", clientv3.WithPrefix(), clientv3.WithSort(clientv3.SortByCreateRevision, clientv3.SortAscend))
 	})
 }
@@ -238,7 +212,7 @@ func (a *arena) neverTwoHolders(kills int) {
 // another member.
 func (a *arena) noKeyOfCancelledWaiters() {
 	holder, leader := a.grant(), a.leader()
-	persist(a, func(ctx context.Context, c *clientv3.Client) (any, error) { return nil, lockByService(ctx, c, holder) })
+	harness.Retry(a.anyClient, func(ctx context.Context, c *clientv3.Client) (any, error) { return nil, lockByService(ctx, c, holder) })
 	atFollowers, cancelAtFollowers := context.WithCancel(context.Background())
 	atLeader, cancelAtLeader := context.WithCancel(context.Background())
 	defer cancelAtFollowers()

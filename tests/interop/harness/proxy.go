@@ -20,7 +20,7 @@ func (s *Server) putProxyBefore(t testing.TB) {
 	if mode == "" {
 		return
 	}
-	address := fmt.Sprintf("%s:%d", Loopback, FreePorts(t).Client)
+	address := net.JoinHostPort(Loopback, fmt.Sprint(FreePorts(t).Client))
 	words := []string{mode, "start", "--listen-addr", address, "--endpoints", s.Endpoint()}
 	if mode == "grpc-proxy" {
 		// The cases expect the member's own list of members, and its own limit of sizes.

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -49,27 +47,12 @@ func newCluster(t *testing.T) *cluster {
 	} else if beside != "" {
 		programs[2] = beside
 	}
-	ports := []*harness.Ports{harness.FreePorts(t), harness.FreePorts(t), harness.FreePorts(t)}
-	var initial []string
-	for i, p := range ports {
-		initial = append(initial, fmt.Sprintf("m%d=http://127.0.0.1:%d", i, p.Peer))
-	}
-	var started sync.WaitGroup
-	for i, p := range ports {
-		server := harness.New(t, programs[i], harness.Options{
-			Name: fmt.Sprintf("m%d", i), Ports: p, InitialCluster: strings.Join(initial, ","),
-			Flags: []string{"--heartbeat-interval=50", fmt.Sprint("--election-timeout=", electionTimeout.Milliseconds())}})
+	harness.StartCluster(t, programs, func(program string, options harness.Options) *harness.Server {
+		options.Flags = []string{"--heartbeat-interval=50", fmt.Sprint("--election-timeout=", electionTimeout.Milliseconds())}
+		server := harness.New(t, program, options)
 		c.members = append(c.members, &member{Server: server, conn: server.Conn(t)})
-		started.Go(func() {
-			if err := server.Start(); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	started.Wait()
-	if t.Failed() {
-		t.FailNow()
-	}
+		return server
+	})
 	c.subjects = c.members
 	if beside != "" {
 		c.subjects = c.members[:2]
@@ -86,17 +69,7 @@ func (c *cluster) awake() *member {
 }
 
 func persist[T any](at func() *member, request func(context.Context, *grpc.ClientConn) (T, error)) T {
-	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
-		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-		answer, err := request(ctx, at().conn)
-		cancel()
-		if err == nil {
-			return answer
-		}
-		if time.Now().After(deadline) {
-			panic(fmt.Sprintf("a request fails for two minutes: %v", err))
-		}
-	}
+	return harness.Retry(func() *grpc.ClientConn { return at().conn }, request)
 }
 
 func (c *cluster) grant() int64 {

@@ -71,15 +71,6 @@ func (r *receiver) named(method string) (found []*trace.Span) {
 	return found
 }
 
-func await(t *testing.T, what string, condition func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !condition(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %s", what)
-		}
-	}
-}
-
 // start a server, and a receiver that does not answer yet.
 func start(t *testing.T, perMillion int) (*harness.Server, pb.KVClient, *receiver) {
 	t.Parallel()
@@ -132,7 +123,7 @@ func TestSpansOfCalls(t *testing.T) {
 	if _, err := kv.Range(within("01"), &pb.RangeRequest{}); err == nil {
 		t.Fatal("a range without a key succeeded")
 	}
-	await(t, "the spans", func() bool { return len(r.named("Range")) > 0 && len(r.named("Put")) > 0 })
+	harness.Eventually(t, "the spans", func() bool { return len(r.named("Range")) > 0 && len(r.named("Put")) > 0 })
 	if len(r.named("Put")) != 1 {
 		t.Fatalf("one of the puts was sampled, but the spans are %v", r.named("Put"))
 	}
@@ -187,9 +178,9 @@ func TestCollectorThatDoesNotAnswer(t *testing.T) {
 	const calls = 6000
 	server, kv, r := start(t, 1_000_000)
 	read(t, kv, calls)
-	await(t, "a warning", func() bool { return strings.Contains(server.Log(), "spans were dropped") })
+	harness.Eventually(t, "a warning", func() bool { return strings.Contains(server.Log(), "spans were dropped") })
 	close(r.open)
-	await(t, "the spans that were kept", func() bool { return len(r.named("Range")) >= 2048 })
+	harness.Eventually(t, "the spans that were kept", func() bool { return len(r.named("Range")) >= 2048 })
 	if err := server.Stop(); err != nil {
 		t.Fatal(err)
 	}

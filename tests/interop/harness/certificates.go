@@ -1,4 +1,4 @@
-package cluster
+package harness
 
 import (
 	"crypto/ecdsa"
@@ -13,16 +13,14 @@ import (
 	"os"
 	"path/filepath"
 	"time"
-
-	"etcdpp.test/interop/harness"
 )
 
 // Authority signs the certificates of a cluster with mutual TLS on loopback.
-type Authority struct{ root tls.Certificate }
+type Authority struct{ Root tls.Certificate }
 
 // NewAuthority makes one with a new key.
 func NewAuthority() *Authority {
-	return &Authority{sign(&x509.Certificate{Subject: pkix.Name{CommonName: "authority"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}, nil)}
+	return &Authority{sign(&x509.Certificate{Subject: pkix.Name{CommonName: "authority"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign}, nil)}
 }
 
 // sign a certificate for a new key. Without an issuer, it signs itself. Only a mistake in the template can make it fail.
@@ -43,33 +41,34 @@ func orPanic[T any](value T, err error) T {
 	return value
 }
 
-func (a *Authority) issue(name string) tls.Certificate {
+// Issue returns a certificate for a client or a server on loopback. The common name may be empty.
+func (a *Authority) Issue(name string) tls.Certificate {
 	return sign(&x509.Certificate{
-		Subject:     pkix.Name{CommonName: name},
-		IPAddresses: []net.IP{net.ParseIP(harness.Loopback)},
+		Subject:     pkix.Name{CommonName: name, Organization: []string{"test"}},
+		IPAddresses: []net.IP{net.ParseIP(Loopback)},
 		KeyUsage:    x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
-	}, &a.root)
+	}, &a.Root)
 }
 
-// Client returns the TLS of a client whose certificate names this user.
-func (a *Authority) Client(user string) *tls.Config {
+// Client returns the TLS settings of a client that presents this certificate.
+func (a *Authority) Client(certificate tls.Certificate) *tls.Config {
 	roots := x509.NewCertPool()
-	roots.AddCert(a.root.Leaf)
-	return &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{a.issue(user)}}
+	roots.AddCert(a.Root.Leaf)
+	return &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{certificate}}
 }
 
-// memberFlags writes the files of the members into a folder, and returns the flags that name them.
-func (a *Authority) memberFlags(folder string) (flags []string, err error) {
+// MemberFlags writes a certificate into a folder, and returns the flags of mutual TLS for each prefix: "--" or "--peer-".
+func (a *Authority) MemberFlags(folder, name string, prefixes ...string) (flags []string, err error) {
 	write := func(name, kind string, der []byte) string {
 		path := filepath.Join(folder, name)
 		err = errors.Join(err, os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}), 0o600))
 		return path
 	}
-	member := a.issue("member")
-	ca, cert := write("ca.pem", "CERTIFICATE", a.root.Leaf.Raw), write("member.pem", "CERTIFICATE", member.Leaf.Raw)
+	member := a.Issue(name)
+	ca, cert := write("ca.pem", "CERTIFICATE", a.Root.Leaf.Raw), write("member.pem", "CERTIFICATE", member.Leaf.Raw)
 	key := write("member-key.pem", "PRIVATE KEY", orPanic(x509.MarshalPKCS8PrivateKey(member.PrivateKey)))
-	for _, port := range []string{"--", "--peer-"} {
+	for _, port := range prefixes {
 		flags = append(flags, port+"cert-file="+cert, port+"key-file="+key, port+"trusted-ca-file="+ca, port+"client-cert-auth")
 	}
 	return flags, err
