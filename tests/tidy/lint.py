@@ -72,7 +72,7 @@ def from_npm(name):
 def language(path):
     if suffix := os.path.splitext(path)[1]:
         scripts = {".py": "python", ".js": "javascript", ".sh": "shell", ".bash": "shell"}
-        return ({".h": "c++", ".cc": "c++", ".go": "go"} | scripts).get(suffix)
+        return ({".h": "c++", ".cc": "c++", ".c": "c++", ".go": "go"} | scripts).get(suffix)
     with open(path, "rb") as file:
         first = file.readline()
     if not first.startswith(b"#!"):
@@ -123,7 +123,8 @@ def clang_tidy(files):
     version = 22 if shutil.which("clang-tidy-22") else 19
     program, flags_of, groups = installed(f"clang-tidy-{version}"), compile_flags(), {}
     public = tuple(f"-I{folder}" for folder in sorted(glob.glob(f"{ROOT}/libs/**/include", recursive=True)))
-    for path in files:
+    in_c = [path for path in files if path.endswith(".c")]
+    for path in (path for path in files if path not in in_c):
         nearest = path if path in flags_of else max(flags_of, key=lambda s: len(os.path.commonprefix([s, path])))
         # What tests/install and this folder have is not a part of the build.
         outside = path.startswith((f"{ROOT}/tests/install/", HERE))
@@ -147,8 +148,9 @@ def clang_tidy(files):
             return check(flags, paths[:half]) + check(flags, paths[half:])
         return found
 
+    problems = "".join(run(program, f"--config-file={config}", "--quiet", path, "--", "-std=gnu17") for path in in_c)
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        return "".join(pool.map(check, groups.keys(), groups.values()))
+        return problems + "".join(pool.map(check, groups.keys(), groups.values()))
 
 
 def ruff(files):
