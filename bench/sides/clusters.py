@@ -22,7 +22,15 @@ class Cluster:
 
     `launcher` is put in front of the command of each member."""
 
-    def __init__(self, program: str, folder: str, count: int, tls: bool = True, launcher: Sequence[str] = ()) -> None:
+    def __init__(
+        self,
+        program: str,
+        folder: str,
+        count: int,
+        tls: bool = True,
+        launcher: Sequence[str] = (),
+        more_flags: Sequence[str] = (),
+    ) -> None:
         if tls:
             subprocess.run([f"{ROOT}/scripts/certificates", folder, "member", "client"], check=True)
         self.folder, self.tls = folder, tls
@@ -36,7 +44,7 @@ class Cluster:
             flags = {f"{side}{flag}": f"{folder}/{name}" for flag, name in files.items() for side in ("", "peer-")}
             flags |= {"listen-client-urls": client, "advertise-client-urls": client, "name": server.name}
             flags |= {"listen-peer-urls": peer, "initial-advertise-peer-urls": peer, "initial-cluster": members}
-            server.more_flags = tuple(f"--{flag}={value}" for flag, value in flags.items())  # type: ignore[assignment]
+            server.more_flags = (*(f"--{flag}={value}" for flag, value in flags.items()), *more_flags)  # type: ignore[assignment]
             server.launcher = launcher  # type: ignore[assignment]
             server.launch()
         self.context = self.client_context("http/1.1") if tls else None

@@ -11,6 +11,7 @@ import subprocess
 import time
 
 import files
+from local_cluster import text
 from relay import Relay
 
 # A limit for events that must come. Only a failure waits so long.
@@ -28,10 +29,6 @@ class Wrong(Exception):
     def __init__(self, kind, detail=""):
         super().__init__(f"{kind}\n{detail}")
         self.kind = kind
-
-
-def text(value):
-    return base64.b64encode(value.encode()).decode()
 
 
 def post(address, path, request, seconds, token=None):

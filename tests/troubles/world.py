@@ -4,7 +4,6 @@ Each member also listens without TLS on the loopback of its machine. The generat
 has happened to certificates, names and networks.
 """
 
-import base64
 import contextlib
 import dataclasses
 import http.client
@@ -16,7 +15,7 @@ import subprocess
 import time
 
 from certificates import Authority, join
-from member import ENV
+from member import ENV, encoded
 from network import Machine, Network
 from small_disks import Disk
 
@@ -35,10 +34,6 @@ class Wrong(Exception):
 
 class Refused(Exception):
     """A member did not answer a request of the generator, or answered with an error."""
-
-
-def encoded(text):
-    return base64.b64encode(text.encode()).decode()
 
 
 def eventually(condition, seconds=LIMIT_SECONDS):

@@ -56,9 +56,7 @@ def empty_one_first(change=KEY, server=None, tool=None):
 
 def empty_one_last(state="new", server=None, tool=None):
     with restored("m1", "m2", tool=tool) as cluster:
-        for name in ("m1", "m2"):
-            cluster.start(name, server=server)
-        cluster.await_serving("m1", "m2")
+        cluster.serve("m1", "m2", server=server)
         cluster.start("m3", {"--initial-cluster-state": state})
         has_data(cluster, "m3")
 

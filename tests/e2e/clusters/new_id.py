@@ -38,17 +38,13 @@ def await_list(members):
     return lists[-1]
 
 
-def id_of(member):
-    return int(member.call("/v3/maintenance/status", {})["header"]["member_id"])
-
-
 def put(members, key):
     wait_until(f"the put of {key}", lambda: members.run(CTL, "put", key, "value")[0] == 0)
 
 
 def empty(members, name):
     """Ends a member, removes its directory, and returns its id."""
-    old = id_of(members.all[name])
+    old = members.id_of(name)
     members.all[name].end(kill=True)
     shutil.rmtree(members.directory(name))
     return old
@@ -60,7 +56,7 @@ def comes_back(members, name, old):
     if not check("it runs", member.process.poll() is None, member.log()):
         end()
     wait_until("it is ready after its promotion", lambda: READY in member.log().rpartition(BACK)[2], detail=member.log)
-    check("it has a new id", id_of(member) != old)
+    check("it has a new id", members.id_of(name) != old)
     check_equal(
         "there are three voters",
         sorted(n for n, m in await_list(members).items() if not m.get("isLearner")),
@@ -153,7 +149,7 @@ def crash_after_the_removal(members, flags):
 
 
 def rolled_back(members, flags):
-    directory, old = members.directory("m1"), id_of(members.all["m1"])
+    directory, old = members.directory("m1"), members.id_of("m1")
     members.all["m1"].end()
     subprocess.run(["cp", "-a", directory, f"{directory}.copy"], check=True)
     members.restart("m1", flags).await_ready()
@@ -172,9 +168,7 @@ def rolled_back(members, flags):
 def change_leader(members, one, other):
     pairs = ((one, other), (other, one))
     return any(
-        members.all[a].ctl("move-leader", f"{id_of(members.all[b]):x}")[0] == 0
-        for a, b in pairs
-        if leads(members.all[a])
+        members.all[a].ctl("move-leader", f"{members.id_of(b):x}")[0] == 0 for a, b in pairs if leads(members.all[a])
     )
 
 
@@ -237,14 +231,14 @@ def only_voter_keeps_its_id():
         _, port, flags = members.add_learner("m2")
         members.start("m2", flags, port)
         members.all["m2"].await_ready()
-        old = id_of(members.all["m1"])
+        old = members.id_of("m1")
         members.all["m1"].end()
         voter = members.restart("m1")
         voter.await_ready()
         put(members, "later")
         learner = members.all["m2"]
         wait_until("the learner has the key", lambda: "value" in learner.ctl("get", "later", "--consistency=s")[1])
-        check_equal("the only voter keeps its id", id_of(voter), old)
+        check_equal("the only voter keeps its id", members.id_of("m1"), old)
 
 
 def main():

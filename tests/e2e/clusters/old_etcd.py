@@ -103,9 +103,7 @@ def old_majority_comes_later():
 
 def old_minority_comes_later():
     with Members(CTL, SERVER, start=False) as cluster:
-        for name in ("m1", "m2"):
-            cluster.start(name)
-        cluster.await_serving("m1", "m2")
+        cluster.serve("m1", "m2")
         late = cluster.start("m3", server=OLD)
         # It asks for votes, so it has not heard the leader for a whole election timeout.
         wait_until("the old member gets no leader", lambda: late.log().count("is starting a new election") > 1)

@@ -8,14 +8,13 @@ member also gets another election timeout, and with it another minimum for lease
 itself or another one for diverged, and no acknowledged write may be lost.
 """
 
-import base64
 import http.client
 import os
 import sys
 import threading
 import time
 
-from member import check, check_equal, end, wait_until
+from member import check, check_equal, encoded, end, wait_until
 from members import Members, metric
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -24,10 +23,6 @@ OLD = sys.argv[3] if len(sys.argv) > 3 else os.environ.get("OLD_ETCDPPD")
 COMPARISON_SECONDS = 5
 # Each round is two entries, and members make a sum after every 16.
 ROUNDS = 20
-
-
-def encoded(text):
-    return base64.b64encode(text.encode()).decode()
 
 
 class Client(threading.Thread):

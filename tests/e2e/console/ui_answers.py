@@ -4,7 +4,6 @@
 usage: ui_answers.py <etcdppctl> <etcdppd>
 """
 
-import base64
 import http.client
 import json
 import os
@@ -22,7 +21,7 @@ import kubernetes_values
 import page
 from etcd_tools import etcd_tools
 from kubernetes_values import field
-from member import ENV, Member, check, check_equal, end, free_port, wait_until
+from member import ENV, Member, check, check_equal, encoded, end, free_port, wait_until
 from ui_page import Ui, dump
 
 CTL, SERVER = sys.argv[1:3]
@@ -33,10 +32,6 @@ SECRET_KEY = "/registry/secrets/shop/database"
 def run(*arguments, program=CTL, **options):
     command = [program, *map(str, arguments)]
     return subprocess.run(command, capture_output=True, text=True, env=ENV, timeout=120, check=False, **options)
-
-
-def encoded(text):
-    return base64.b64encode(text.encode() if isinstance(text, str) else text).decode()
 
 
 def write_history(member, seed):

@@ -21,7 +21,7 @@ import subprocess
 import sys
 import tempfile
 
-from member import ENV, Member, check, end
+from member import ENV, Member, check, encoded, end
 from raw_calls import first, number, part
 
 CTL, SERVER = sys.argv[1], sys.argv[2]
@@ -38,10 +38,6 @@ Write = collections.namedtuple("Write", "key index event value revision sub")
 
 def text(field):
     return base64.b64decode(field).decode()
-
-
-def b64(word):
-    return base64.b64encode(word.encode()).decode()
 
 
 class Client:
@@ -64,7 +60,7 @@ class Client:
 
     def enable_auth(self, member):
         self.call("auth/role/add", {"name": "some"})
-        permission = {"permType": "READWRITE", "key": b64("a"), "range_end": b64("c")}
+        permission = {"permType": "READWRITE", "key": encoded("a"), "range_end": encoded("c")}
         self.call("auth/role/grant", {"name": "some", "perm": permission})
         for user, role in (("root", "root"), ("bob", "some")):
             self.call("auth/user/add", {"name": user, "password": "p"})
@@ -74,12 +70,15 @@ class Client:
         self.connect(member)
 
     def a_put(self):
-        put = {"key": b64(self.random.choice(KEYS)), "value": b64(self.random.choice(VALUES)), "prev_kv": True}
+        put = {"key": encoded(self.random.choice(KEYS)), "value": encoded(self.random.choice(VALUES)), "prev_kv": True}
         extra = self.random.choice([{}, {}, {}, {}, {"lease": self.random.choice(LEASES)}, {"ignore_lease": True}])
         return put | extra | ({"value": "", "ignore_value": True} if self.random.random() < 0.1 else {})
 
     def a_range(self):
-        return {"key": b64(self.random.choice(KEYS)), "range_end": b64(self.random.choice(["", "", "", "c", "\0"]))}
+        return {
+            "key": encoded(self.random.choice(KEYS)),
+            "range_end": encoded(self.random.choice(["", "", "", "c", "\0"])),
+        }
 
     def a_compare(self):
         compare = self.a_range() | {"result": self.random.choice(["EQUAL", "EQUAL", "NOT_EQUAL", "GREATER", "LESS"])}
@@ -89,7 +88,7 @@ class Client:
                 {"target": "CREATE", "create_revision": 0},
                 {"target": "MOD", "mod_revision": self.random.choice([now, now, self.revision])},
                 {"target": "VERSION", "version": self.random.randrange(3)},
-                {"target": "VALUE", "value": b64(self.random.choice(VALUES))},
+                {"target": "VALUE", "value": encoded(self.random.choice(VALUES))},
                 {"target": "LEASE", "lease": self.random.choice([0, *LEASES])},
             ]
         )
@@ -114,9 +113,9 @@ class Client:
         key = self.random.choice(KEYS)
         expected = int(self.keys.get(key, {}).get("mod_revision", 0)) - (self.random.random() < 0.2)
         return {
-            "compare": [{"key": b64(key), "target": "MOD", "mod_revision": expected}],
-            "success": [{"request_put": {"key": b64(key), "value": b64(str(self.index))}}],
-            "failure": [{"request_range": {"key": b64(key)}}],
+            "compare": [{"key": encoded(key), "target": "MOD", "mod_revision": expected}],
+            "success": [{"request_put": {"key": encoded(key), "value": encoded(str(self.index))}}],
+            "failure": [{"request_range": {"key": encoded(key)}}],
         }
 
     def reported(self, kind, request, answer):
@@ -156,7 +155,7 @@ class Client:
             self.revision = int(answer["header"]["revision"])
             for sub, (key, event, value) in enumerate(self.reported(kind, request, answer)):
                 self.writes.append(Write(key, self.index, event, value, self.revision, sub))
-            found = self.call("kv/range", {"key": b64("a"), "range_end": b64("d")})
+            found = self.call("kv/range", {"key": encoded("a"), "range_end": encoded("d")})
             self.keys = {text(kv["key"]): kv for kv in found.get("kvs", [])}
 
     def run(self, member):

@@ -23,8 +23,8 @@ from pathlib import Path
 
 from certificates import LOOPBACK
 from installed import ROOT
-from member import check, check_equal, end, free_port, read, wait_until
-from tls_members import TlsMembers, encoded
+from member import check, check_equal, encoded, end, free_port, read, wait_until
+from tls_members import TlsMembers
 
 CTL, SERVER = sys.argv[1:3]
 RULES = f"{ROOT}/dist/monitoring/alerts.yml"

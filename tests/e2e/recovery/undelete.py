@@ -13,16 +13,12 @@ import sys
 import tempfile
 
 from kubernetes_values import deployment, namespace
-from member import ENV, Member, check, check_equal, end
+from member import ENV, Member, check, check_equal, encoded, end
 from moments import await_archived
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
 WORK = tempfile.mkdtemp(prefix="etcdpp-undelete-")
 HAS_ARCHIVE = os.path.basename(SERVER) != "etcd"
-
-
-def encoded(data):
-    return base64.b64encode(data).decode()
 
 
 class Store(Member):

@@ -1,5 +1,6 @@
 """A member of a cluster of one on loopback, as an operator starts it, and checks that are counted."""
 
+import base64
 import http.client
 import json
 import os
@@ -65,6 +66,11 @@ def wait_until(what, condition, seconds=60, detail=lambda: ""):
         time.sleep(pause)
         pause = min(2 * pause, 0.05)  # a condition may start a program
     return check(f"{what} within {seconds} s", good, "" if good else detail())
+
+
+def encoded(value):
+    """Text or bytes in base64, as the JSON gateway takes them."""
+    return base64.b64encode(value.encode() if isinstance(value, str) else value).decode()
 
 
 def read(path):

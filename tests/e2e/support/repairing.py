@@ -1,18 +1,14 @@
 """What the tests of repairs share: damage to the files of a member, and what a repair leaves."""
 
-import base64
 import json
 import pathlib
 import re
 import shutil
 
+from local_cluster import text
 from member import check, wait_until
 
 VALUE = "BALANCE=1000"
-
-
-def text(value):
-    return base64.b64encode(value.encode()).decode()
 
 
 def put(member, *keys):

@@ -1,6 +1,5 @@
 """Members whose ports all have TLS, and requests to them."""
 
-import base64
 import http.client
 import json
 import os
@@ -9,10 +8,6 @@ import re
 from certificates import LOOPBACK, Authority, Identity, client_context, client_flags, ctl_flags, join, peer_flags
 from member import wait_until
 from members import Members
-
-
-def encoded(text):
-    return base64.b64encode(text.encode()).decode()
 
 
 def get(port, context, path, request=None, headers=()):

@@ -18,9 +18,9 @@ import time
 
 from certificates import client_context
 from frames import call, message
-from member import check, check_equal, check_memory, end, wait_until
+from member import check, check_equal, check_memory, encoded, end, wait_until
 from raw_calls import memory_mb, part
-from tls_members import TlsMembers, encoded, is_served
+from tls_members import TlsMembers, is_served
 
 SILENT = 5000
 STALLED = 1500

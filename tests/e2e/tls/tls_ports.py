@@ -15,8 +15,8 @@ from contextlib import contextmanager
 
 from certificates import LOOPBACK, Authority, client_context, client_flags, ctl_flags, join, openssl, peer_flags
 from frames import PREFACE, SETTINGS, frame, request_headers
-from member import ENV, Member, check, check_equal, end, free_port, read, wait_until
-from tls_members import TlsMembers, encoded, get, is_served, url_flags
+from member import ENV, Member, check, check_equal, encoded, end, free_port, read, wait_until
+from tls_members import TlsMembers, get, is_served, url_flags
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 

@@ -13,11 +13,11 @@ import threading
 import time
 
 from certificates import LOOPBACK, Authority, client_context, join, replace
-from member import check, check_equal, end, read, wait_until
+from member import check, check_equal, encoded, end, read, wait_until
 from over_tls import use_tls
 from raw_calls import fields, first, part
 from sides.slow_readers import SlowCall
-from tls_members import TlsMembers, encoded, is_served
+from tls_members import TlsMembers, is_served
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 WATCHES = 100
