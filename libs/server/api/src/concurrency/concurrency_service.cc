@@ -40,7 +40,7 @@ ConcurrencyService::ConcurrencyService(const Basics& basics, const Cluster& clus
     : Service(basics, cluster, gate),
       client_(server, kLongestLocalAnswer),
       winners_(std::make_unique<Winners>()),
-      operations_(std::make_unique<Operations>(client_, cluster.state(), basics.config.request_timeout())) {}
+      operations_(std::make_unique<OperationRegistry>(client_, cluster.state(), basics.config.request_timeout())) {}
 
 ConcurrencyService::~ConcurrencyService() = default;
 

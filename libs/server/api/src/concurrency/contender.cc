@@ -13,7 +13,7 @@ namespace etcdpp::server {
 
 using proto::LockQueue;
 
-Contender::Contender(Operations& operations, net::CallRef call, const Caller& caller, Winners& winners,
+Contender::Contender(OperationRegistry& operations, net::CallRef call, const Caller& caller, Winners& winners,
                      Parameters parameters)
     : Operation(operations, std::move(call), caller),
       winners_(winners),

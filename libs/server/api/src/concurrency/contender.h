@@ -47,7 +47,8 @@ class Contender final : public Operation {
     std::int64_t lease = 0;
     std::optional<std::string> proposal;  ///< only for an election
   };
-  Contender(Operations& operations, net::CallRef call, const Caller& caller, Winners& winners, Parameters parameters);
+  Contender(OperationRegistry& operations, net::CallRef call, const Caller& caller, Winners& winners,
+            Parameters parameters);
 
  private:
   void begin() override { join(); }

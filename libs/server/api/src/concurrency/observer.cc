@@ -14,7 +14,7 @@ constexpr std::size_t kMaxUnsentOfObserver = 64 << 10;
 
 }  // namespace
 
-Observer::Observer(Operations& operations, net::CallRef call, const Caller& caller, std::string_view name,
+Observer::Observer(OperationRegistry& operations, net::CallRef call, const Caller& caller, std::string_view name,
                    const MemberState& member, base::Duration election_timeout)
     : Operation(operations, std::move(call), caller),
       queue_(name),

@@ -17,7 +17,7 @@ namespace etcdpp::server {
 /// Limit: the watch is suspended while the client reads too slowly, and resumes with the leader of that time.
 class Observer final : public Operation {
  public:
-  Observer(Operations& operations, net::CallRef call, const Caller& caller, std::string_view name,
+  Observer(OperationRegistry& operations, net::CallRef call, const Caller& caller, std::string_view name,
            const MemberState& member, base::Duration election_timeout);
 
  private:

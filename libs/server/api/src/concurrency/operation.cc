@@ -24,7 +24,7 @@ void refuse_as_unknown(net::GrpcCall& call, const base::Error& error) {
   call.finish(net::StatusCode::kUnknown, status_of(error).message);
 }
 
-Operation::Operation(Operations& operations, net::CallRef call, const Caller& caller)
+Operation::Operation(OperationRegistry& operations, net::CallRef call, const Caller& caller)
     : operations_(operations),
       thread_(*operations.threads_.at(&call->executor())),
       origin_(Origin::of(*call, caller)),
@@ -138,7 +138,7 @@ void Operation::end() {
   if (awaited_ == 0) operations_.remove(*this);
 }
 
-void Operations::start(const std::shared_ptr<Operation>& operation, std::size_t request_bytes) {
+void OperationRegistry::start(const std::shared_ptr<Operation>& operation, std::size_t request_bytes) {
   if (operation->call_->done()) return;
   ByteBudget::Share share = budget_.take(kBytesPerOperation + kCopiesOfRequest * request_bytes);
   if (!share) return operation->refuse(Errc::kTooManyRequests);
@@ -151,12 +151,12 @@ void Operations::start(const std::shared_ptr<Operation>& operation, std::size_t 
   operation->begin();
 }
 
-void Operations::add(const std::shared_ptr<Operation>& operation) {
+void OperationRegistry::add(const std::shared_ptr<Operation>& operation) {
   const std::lock_guard lock(mutex_);
   running_.emplace(operation.get(), operation);
 }
 
-void Operations::remove(const Operation& operation) {
+void OperationRegistry::remove(const Operation& operation) {
   const std::lock_guard lock(mutex_);
   running_.erase(&operation);
 }

@@ -19,7 +19,7 @@
 
 namespace etcdpp::server {
 
-class Operations;
+class OperationRegistry;
 
 /// Ends a call of Lock or Election. As in etcd, the code is UNKNOWN whatever has failed, and only the text differs.
 void refuse_as_unknown(net::GrpcCall& call, const base::Error& error);
@@ -27,10 +27,11 @@ void refuse_as_unknown(net::GrpcCall& call, const base::Error& error);
 /// The base class of a lock or election request that takes several steps, and of the cleanup after one. It reads,
 /// writes and watches keys with the caller's permissions.
 ///
-/// Threads: the I/O thread of the call. Ownership: Operations owns it. After end(), only OnLateResponse callbacks run.
+/// Threads: the I/O thread of the call. Ownership: OperationRegistry owns it. After end(), only OnLateResponse
+/// callbacks run.
 class Operation : public std::enable_shared_from_this<Operation>, private net::Timer {
  public:
-  Operation(Operations& operations, net::CallRef call, const Caller& caller);
+  Operation(OperationRegistry& operations, net::CallRef call, const Caller& caller);
 
  protected:
   using Answer = base::Result<etcdserverpb::TxnResponse>;
@@ -74,7 +75,7 @@ class Operation : public std::enable_shared_from_this<Operation>, private net::T
   }
 
  private:
-  friend class Operations;
+  friend class OperationRegistry;
   void attempt();
   void on_answer(std::uint64_t transaction, Answer answer, const OnLateResponse& on_late);
   /// Retries or abandons an attempt that has an OnLateResponse, because the Proposer waits a full minute for those.
@@ -85,7 +86,7 @@ class Operation : public std::enable_shared_from_this<Operation>, private net::T
   void after_pause(std::move_only_function<void()> step);
   void on_timer() override;
 
-  Operations& operations_;
+  OperationRegistry& operations_;
   net::IoThread& thread_;
   Origin origin_;
   net::CallRef call_;
@@ -104,13 +105,13 @@ class Operation : public std::enable_shared_from_this<Operation>, private net::T
 /// Owns the operations of a member, and limits their memory.
 ///
 /// Threads: the I/O threads. Destroy it after they have stopped.
-class Operations {
+class OperationRegistry {
  public:
   /// About 16,000 calls with short names fit. One more is refused with "too many requests".
   static constexpr std::size_t kBytes = 128 << 20;
   static constexpr std::size_t kBytesPerOperation = 8 << 10;
 
-  Operations(const LocalClient& client, const MemberState& member, base::Duration request_timeout)
+  OperationRegistry(const LocalClient& client, const MemberState& member, base::Duration request_timeout)
       : client_(client), member_(member), request_timeout_(request_timeout) {}
   /// Call this for each I/O thread before the first call.
   void add_thread(net::IoThread& thread) { threads_[&thread] = &thread; }

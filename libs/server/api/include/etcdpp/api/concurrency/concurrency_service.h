@@ -12,7 +12,7 @@
 
 namespace etcdpp::server {
 
-class Operations;
+class OperationRegistry;
 class Winners;
 
 /// v3lockpb.Lock and v3electionpb.Election. Their methods only make requests to KV, Lease and Watch, as the caller. So
@@ -42,7 +42,7 @@ class ConcurrencyService : public Service {
 
   LocalClient client_;
   const std::unique_ptr<Winners> winners_;
-  const std::unique_ptr<Operations> operations_;
+  const std::unique_ptr<OperationRegistry> operations_;
 };
 
 }  // namespace etcdpp::server
