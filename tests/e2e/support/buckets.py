@@ -19,7 +19,13 @@ from pathlib import Path
 
 from member import ENV, free_port, read, wait_until
 
-PACKAGES = {"minio": "minio-server=2025.01.20", "garage": "garage=2.2.0"}
+PACKAGES = {
+    "minio": "minio-server=2025.01.20",
+    "garage": "garage=2.2.0",
+    "weed": "seaweedfs=4.18",
+    "rclone": "rclone=1.73.3",
+    "postgres": "postgresql=18",
+}
 KEY, SECRET = "test-key", "test/secret+sesame"
 REGION = "test-region"
 BUCKET = "tests"
