@@ -318,9 +318,9 @@ def can_reach(keys, wanted):
 
 def restore(timeline, listed):
     # Retention and lifecycle rules leave little of the past, so most restores aim at what is left.
-    first = listed["reachable"][0]["first"] if CHANCE.random() < 0.85 else min(timeline.hashes)
-    revision = CHANCE.choice([it for it in timeline.hashes if it >= first])
-    moment = CHANCE.choice([it for it in timeline.times if it >= timeline.asked_at[first]])
+    window = CHANCE.choice(listed["reachable"]) if CHANCE.random() < 0.85 else None
+    revision = CHANCE.choice([it for it in timeline.hashes if not window or window["first"] <= it <= window["last"]])
+    moment = next(it for it in timeline.times if it >= timeline.asked_at[revision])
     wish = CHANCE.choice([("--to-revision", revision), ("--to-time", moment)] * 3 + [("--latest", "--bump-revision=0")])
     revision = max(timeline.hashes) if wish[0] == "--latest" else revision
     damaged = damage(timeline.folder) if CHANCE.random() < 0.25 else {}
