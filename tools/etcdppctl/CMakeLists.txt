@@ -45,6 +45,7 @@ target_sources(etcdpp_ctl PRIVATE
   findings/endpoints.cc findings/findings.cc findings/keys.cc findings/leadership.cc findings/links.cc
   findings/members.cc findings/quota.cc findings/repairs.cc findings/space.cc findings/unchecked.cc
   probes/endpoint_answer.cc probes/key_sizes.cc probes/obstacle.cc)
+target_sources(etcdpp_ctl PRIVATE stores/unfinished_restore.cc)
 target_include_directories(etcdpp_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(etcdpp_ctl
   PUBLIC etcdpp::client etcdpp::mvcc etcdpp::recovery etcdpp::datadir etcdpp::kubernetes

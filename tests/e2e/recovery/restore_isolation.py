@@ -119,13 +119,55 @@ def other_survivors():
             await_keys(members.all["m3"], "archived", "restored")
 
 
+def scripted_restores():
+    """A script runs the same command for each member, and starts the first two before it restores the third."""
+    archive = at("scripted")
+    with Members(CTL, SERVER, flags=QUICK | archiving(archive)) as members:
+        put(members.all["m1"], "key")
+        await_archived(members.all["m1"])
+        old_id = header(members.all["m1"])["cluster_id"]
+        destroy(members, *members.ports)
+        source = (archive, "--life", os.listdir(archive)[0])
+
+        def restore(name, target="--to-revision=2", directory=None):
+            own = ("--name", name, "--initial-advertise-peer-urls", members.peer_url(name))
+            place = ("--data-dir", directory or members.directory(name))
+            return run(CTL, "restore", *source, target, "--initial-cluster", members.initial(), *own, *place)[1]
+
+        restore("m1")
+        restore("m2")
+        members.start("m2", dict.fromkeys(archiving(archive)))
+        members.serve("m1")
+        await_archived(members.all["m1"])
+        check("a single archiver leaves a doubt", "Add --term 2000000 " in (text := restore("m3")), text)
+        members.stop("m2")
+        members.serve("m2")
+        second = f"{members.id_of('m2'):x}"
+        folder = max(os.listdir(archive))
+        wait_until(
+            "m2 archives",
+            lambda: put(members.all["m2"], "key") or any(folder in it and second in it for it in pieces(archive)),
+        )
+        check("--latest warns", "cannot join" in (text := restore("m3", "--latest", "latest")), text)
+        check("m1 starts a new cluster", "--term 4000000" in (text := restore("m1", directory="anew")), text)
+        check("m3 completes the cluster", "completes" in (text := restore("m3")), text)
+        members.serve("m3")
+        await_keys(members.all["m3"], "key")
+
+        # Earlier releases printed this command without --term.
+        destroy(members, *members.ports)
+        command = restore_first(members, *source, "--to-revision=2", "--term=1")["m2"]
+        text = paste(command.replace(" --term 1", "").replace("--timeline", "--life"))
+        check("their command keeps the cluster ID", f"new cluster {old_id:x}," in text, text)
+
+
 def restored_by_release():
     with Members(CTL, f"{OLD}/etcdppd", flags=QUICK | archiving(at("released"))) as members:
         put(members.all["m1"], "key")
         await_archived(members.all["m1"])
         destroy(members, *members.ports)
         for command in restore_first(members, at("released"), "--latest", ctl=f"{OLD}/etcdppctl").values():
-            paste(f"{OLD}/{command}")
+            paste(command)
         members.serve(*members.ports)
         for name in members.ports:
             members.stop(name)
@@ -198,5 +240,9 @@ def above_every_timeline():
 
 
 run_parts(
-    above_every_timeline, own_survivors_and_later_members, other_survivors, *([restored_by_release] if OLD else [])
+    above_every_timeline,
+    scripted_restores,
+    own_survivors_and_later_members,
+    other_survivors,
+    *([restored_by_release] if OLD else []),
 )

@@ -11,7 +11,6 @@ namespace etcdpp::ctl {
 namespace {
 
 constexpr std::uint64_t kRevisionMargin = 1'000'000'000;
-constexpr raft::Term kTermMargin = 1'000'000;
 
 }  // namespace
 

@@ -9,6 +9,8 @@
 
 namespace etcdpp::ctl {
 
+/// The terms that a restore chooses are multiples of this.
+inline constexpr raft::Term kTermMargin = 1'000'000;
 /// Members drop messages that are 2^40 terms ahead of them, so nobody could join a cluster that started much higher.
 inline constexpr std::int64_t kMaxRestoredTerm = std::int64_t{1} << 39;
 

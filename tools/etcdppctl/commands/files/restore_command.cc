@@ -12,6 +12,7 @@
 #include "restore_flags.h"
 #include "session/session.h"
 #include "stores/past_search.h"
+#include "stores/unfinished_restore.h"
 #include "system/offline_failure.h"
 #include "system/scratch_directory.h"
 #include "text/go_text.h"
@@ -82,12 +83,35 @@ Outcome<> check_fixed_time(const Session& session, const PastWish& wish, const r
   return fail(kError, "a duration in --to-time would give each member of the cluster another state. This names the same moment, and prints the commands for the other members:\n  " + fixed.text());
 }
 
-/// Chooses the revision and term at which the cluster starts, and warns if clients may have seen higher ones.
-void start_above(const HighWaterMark& mark, const Flags& flags, const PastWish& wish, recovery::RestoreOptions& options, PastReport& report) {
+/// Releases up to 9df2d3d9 printed commands of this form for the other members, after restoring the first in term 1.
+bool was_printed_without_term(const Flags& flags) {
+  return flags.changed("to-revision") && flags.changed("to-index") && flags.changed("expect-hash") && flags.changed("initial-cluster-token") && !flags.changed("timeline");
+}
+
+/// Chooses the term if --term does not. It is above the mark, unless other members were already restored in a lower one.
+base::Result<> choose_term(const HighWaterMark& mark, const Flags& flags, PastSources& sources, const std::string& scratch, recovery::RestoreOptions& options, PastReport& report) {
+  options.term = mark.next_term();
+  ETCDPP_ASSIGN(const recovery::NewMember member, recovery::new_member(options.member, options.resolve));
+  if (const archive::Catalog* const unfinished = report.dry_run ? nullptr : find_unfinished_restore(sources, member)) {
+    const std::string cluster = "cluster " + base::hex(unfinished->timeline.cluster_id) + ", which was restored earlier with the same membership flags. ";
+    std::optional<raft::Term> term;
+    if (!flags.boolean("latest")) {
+      ETCDPP_ASSIGN(term, term_to_join(*unfinished, member, options, scratch));
+    }
+    if (term) {
+      report.doubts.push_back("This member completes " + cluster + "To start a new cluster instead, add --term " + std::to_string(options.term) + ".");
+      options.term = *term;
+      return {};
+    }
+    report.doubts.push_back("This member cannot join " + cluster + "To restore a member of that cluster, use the command that its first restore printed.");
+  }
+  if (was_printed_without_term(flags)) options.term = 1;
+  return {};
+}
+
+/// Warns if clients may have seen a higher revision or term than the cluster starts with.
+void warn_if_below(const HighWaterMark& mark, const recovery::RestoreOptions& options, PastReport& report) {
   const std::int64_t revision = report.point->revision;
-  if (wish.bump_above != nullptr) options.bump_revision = mark.bump_from(revision);
-  if (flags.changed("term")) options.term = static_cast<std::uint64_t>(flags.integer("term"));
-  else if (options.format == recovery::Format::kEtcdpp) options.term = mark.next_term();
   if (mark.revision() > revision && options.bump_revision <= static_cast<std::uint64_t>(mark.revision() - revision))
     report.doubts.push_back("Clients may have seen revisions up to " + std::to_string(mark.revision()) + ". If they will use the restored cluster, restore with " + mark.bump_flags(revision) + ".");
   if (options.term == 1)
@@ -102,7 +126,13 @@ base::Result<PastReport> restore_past(const Session& session, PastSources& sourc
   if (!found || !found->point) return found;
   PastReport& report = *found;
   mark.add(report.history);
-  start_above(mark, session.flags, wish, options, report);
+  if (wish.bump_above != nullptr) options.bump_revision = mark.bump_from(report.point->revision);
+  if (session.flags.changed("term")) {
+    options.term = static_cast<std::uint64_t>(session.flags.integer("term"));
+  } else if (options.format == recovery::Format::kEtcdpp) {
+    ETCDPP_TRY(choose_term(mark, session.flags, sources, scratch.path(), options, report));
+  }
+  warn_if_below(mark, options, report);
   if (wish.dry_run) return found;
   // A signal counts when the directory is complete.
   ETCDPP_TRY(scratch.without_interruption([&]() -> base::Result<> {
