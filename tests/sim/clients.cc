@@ -28,7 +28,7 @@ bool is_unknown(const std::error_code& error) {
   using server::Errc;
   for (const Errc e : {Errc::kStopped, Errc::kTimeout, Errc::kTimeoutLeaderLost, Errc::kTimeoutConnectionLost,
                        Errc::kTimeoutWaitingForApply, Errc::kContextDeadline, Errc::kLeaderChanged, Errc::kNoLeader, Errc::kNotLeader,
-                       Errc::kTooManyRequests})
+                       Errc::kTooManyRequests, Errc::kDiskFull, Errc::kDisksFull})
     if (error == make_error_code(e)) return true;
   return error.category() == raft::error_category();
 }

@@ -143,10 +143,12 @@ class CombinedFaults {
       if (machine->running()) machine->member().purge();
     std::vector<Kind> kinds(2 + random_.below(2));
     for (Kind& kind : kinds) kind = static_cast<Kind>(random_.below(static_cast<std::uint64_t>(Kind::kCount)));
+    // Only these two kinds cause repairs, so they are more frequent.
+    if (random_.one_in(8)) kinds[1] = Kind::kSwappedDisk;
     if (!random_.one_in(4)) kinds[random_.one_in(4) ? 1 : 0] = Kind::kDamage;
     for (const Kind kind : kinds) {
       const MachineSet repairing = those(&DamagedMember::in_repair);
-      const bool hits_repair = repairing != 0 && (kind == Kind::kRestart || random_.one_in(2));
+      const bool hits_repair = repairing != 0 && (kind == Kind::kRestart || !random_.one_in(3));
       inject(kind,
              hits_repair ? static_cast<std::size_t>(std::countr_zero(repairing)) : random_.below(tuning_.machines));
       // The next fault often comes in the middle of a repair.

@@ -165,7 +165,8 @@ bool DamagedMember::may_send_snapshot() {
   }
   if (database_corrupt_) scrub();
   server::Member& member = machine_.member();
-  member.cluster().move_leader(raft::kNone, member.clock().now() + 1s, [](const base::Result<>&) {});
+  member.cluster().move_leader(server::next_donor(member.raft_loop().raft().status()), member.clock().now() + 1s,
+                               [](const base::Result<>&) {});
   return false;
 }
 

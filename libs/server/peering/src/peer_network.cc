@@ -11,6 +11,7 @@
 #include <etcdpp/member_tls/ports.h>
 #include <etcdpp/net/clean_path.h>
 #include <etcdpp/peering/disk_space_report.h>
+#include <etcdpp/peering/repair_rules.h>
 #include <etcdpp/raft/errc.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/transport/errc.h>
@@ -274,7 +275,12 @@ void PeerNetwork::snapshot_unreadable(raft::NodeId to, const base::Error& error)
     next_offers_[to] = clock_.now() + kPauseAfterBadRead;
   }
   if (base::storage_fault(error) == base::StorageFault::kCorrupt) events_.on_corruption(error);
-  member_->cluster().move_leader(raft::kNone, clock_.now() + config_.election_timeout, [](const base::Result<>&) {});
+  member_->cluster().raft_status([this](raft::Status status) {
+    std::erase_if(status.progress, [this](const raft::ProgressStatus& follower) {
+      return !active_since(follower.id) || member_->disk_space_of(follower.id) == DiskSpace::kNone;
+    });
+    member_->cluster().move_leader(next_donor(status), clock_.now() + config_.election_timeout, [](const base::Result<>&) {});
+  });
 }
 
 void PeerNetwork::send_snapshot(raft::Message message) {

@@ -118,4 +118,15 @@ const PeerHealth* choose_donor(const std::vector<PeerHealth>& peers, raft::NodeI
   return best;
 }
 
+raft::NodeId next_donor(const raft::Status& leader) {
+  raft::NodeId lowest = raft::kNone;
+  for (const raft::ProgressStatus& follower : leader.progress) {
+    const bool replicates = follower.state == raft::ProgressState::kReplicate && !follower.inflight_full;
+    if (follower.id == leader.id || follower.is_learner || !replicates) continue;
+    if (follower.id > leader.id) return follower.id;
+    if (lowest == raft::kNone) lowest = follower.id;
+  }
+  return lowest;
+}
+
 }  // namespace etcdpp::server

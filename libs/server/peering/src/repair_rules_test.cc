@@ -121,6 +121,18 @@ TEST_CASE("repair rules: the only other voter must reach the floor") {
   CHECK(choose_donor(of_three, 4, {}) == nullptr);
 }
 
+TEST_CASE("repair rules: failed donors pass the leadership through all replicating voters") {
+  raft::Status status{.id = 1};
+  for (raft::NodeId id = 1; id <= 5; ++id)
+    status.progress.push_back({.id = id, .state = raft::ProgressState::kReplicate});
+  status.progress[2].state = raft::ProgressState::kSnapshot;
+  status.progress[4].is_learner = true;
+  for (const raft::NodeId expected : {2U, 4U, 1U}) {
+    status.id = next_donor(status);
+    CHECK(status.id == expected);
+  }
+}
+
 TEST_CASE("peer health: the header allows new fields, and survives mutations") {
   const PeerHealth::Details details = *healthy_peer().details;
   CHECK((decode_health("new=x " + encode_health(details)) == details));

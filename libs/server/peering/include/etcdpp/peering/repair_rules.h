@@ -9,6 +9,7 @@
 
 #include <etcdpp/peering/peer_health.h>
 #include <etcdpp/raft/floor.h>
+#include <etcdpp/raft/status.h>
 #include <etcdpp/repair/decision.h>
 
 namespace etcdpp::server {
@@ -61,5 +62,10 @@ bool proves_removal(const std::vector<PeerHealth>& peers, raft::NodeId self, std
 /// Returns the most up-to-date peer that could refill `self`, which cannot start on its files, or null. With two
 /// voters, the peer's Raft log must reach `floor`: otherwise `self` could never vote for it, and nobody could lead.
 const PeerHealth* choose_donor(const std::vector<PeerHealth>& peers, raft::NodeId self, const raft::Floor& floor);
+
+/// Returns the voter that should take over from a leader that cannot read its database, or kNone. It is the next
+/// replicating follower in the cyclic order of IDs. Always choosing the best follower would let two damaged members
+/// pass the leadership back and forth.
+raft::NodeId next_donor(const raft::Status& leader);
 
 }  // namespace etcdpp::server
