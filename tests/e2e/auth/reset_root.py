@@ -151,15 +151,12 @@ def alone(folder):
         os.chown(directory, NOBODY, NOBODY)
     else:
         print("SKIPPED: a member of another user, because this needs root")
-    member = Member(CTL, server, str(directory), QUICK_LOGINS, preexec=preexec).must_be_ready()
-    try:
+    with Member(CTL, server, str(directory), QUICK_LOGINS, preexec=preexec).must_be_ready() as member:
         without_password_or_role(member)
         untrusted_requests(member)
         if preexec:
             fails("another user", reset(directory, "x", program=ctl, user=NOBODY - 1), "as the member's user")
             check_equal("the member's user", reset(directory, "c", program=ctl, user=NOBODY)[0], 0)
-    finally:
-        member.end(kill=True)
 
 
 if not etcd_tools():

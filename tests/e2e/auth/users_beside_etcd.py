@@ -14,12 +14,11 @@ import json
 import os
 import random
 import subprocess
-import sys
 
 from certificates import client_context, ctl_flags
 from etcd_tools import etcd_tools
 from logged_in import BUCKETS, QUICK_LOGINS, Users, auth_rows, b64
-from member import ENV, check, check_equal, end, wait_until
+from member import ENV, check, check_equal, end, skip, wait_until
 from tls_members import TlsMembers
 
 USERS, ROLES, LEASES, LETTERS = ["ann", "bob", "eve"], ["r", "s", "t"], [1, 2, 3], "abcdef"
@@ -154,9 +153,7 @@ def main():
     parser.add_argument("--requests", type=int, default=80, help="in each half of a round")
     parser.add_argument("--etcd", type=os.path.abspath, help="etcd 3.6 instead of 3.7")
     options = parser.parse_args()
-    if (tools := etcd_tools()) is None:
-        print("SKIPPED: etcd cannot be built without Go")
-        sys.exit(77)
+    tools = etcd_tools() or skip("etcd cannot be built without Go")
     with Mixed(options, tools) as cluster:
         users, ours = cluster.users, cluster.all["m2"]
         users.add(ours, "root", "root")

@@ -11,14 +11,13 @@ import sys
 
 from etcd_tools import etcd_tools
 from logged_in import QUICK_LOGINS, Users, auth_rows
-from member import check, check_equal, end, wait_until
+from member import check, check_equal, end, skip, wait_until
 from members import Members
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 OLD = sys.argv[3] if len(sys.argv) > 3 else os.environ.get("OLD_ETCDPPD")
 if not OLD or not (TOOLS := etcd_tools()):
-    print("SKIPPED: this needs etcd, and the etcdppd of the first release (OLD_ETCDPPD)")
-    sys.exit(77)
+    skip("this needs etcd, and the etcdppd of the first release (OLD_ETCDPPD)")
 
 with Members(CTL, SERVER, flags=QUICK_LOGINS, servers={"m1": f"{TOOLS}/etcd", "m3": OLD}) as members:
     users, (etcd, new, old) = Users(), members.all.values()

@@ -8,7 +8,7 @@ import os
 import sys
 
 from etcd_tools import etcd_tools
-from member import check, check_equal, end, wait_until
+from member import check, check_equal, end, skip, wait_until
 from members import Members
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -22,10 +22,7 @@ REFUSED = {
     "role revoke-permission none a": "role name not found",
 }
 
-TOOLS = etcd_tools()
-if TOOLS is None:
-    print("SKIPPED: etcd cannot be built without Go")
-    sys.exit(77)
+TOOLS = etcd_tools() or skip("etcd cannot be built without Go")
 with Members(CTL, SERVER, servers={"m1": f"{TOOLS}/etcd"}) as members:
     for request, verdict in REFUSED.items():
         code, _, err = members.run(os.path.join(TOOLS, "etcdctl"), *request.split(), endpoints=members.endpoints[:1])

@@ -13,7 +13,7 @@ import tempfile
 import time
 
 from etcd_tools import etcd_tools
-from member import check, check_equal, end, wait_until
+from member import check, check_equal, end, skip, wait_until
 from members import Members, metric, restored_from
 from raw_calls import PUT, Call, put_request, txn_request
 
@@ -116,10 +116,7 @@ def alarms_under_etcd(*snapshots):
         return [name for name, member_id in ids.items() if f"memberID:{member_id} alarm:CORRUPT" in alarms]
 
 
-TOOLS = etcd_tools()
-if TOOLS is None:
-    print("SKIPPED: etcd cannot be built without Go")
-    sys.exit(77)
+TOOLS = etcd_tools() or skip("etcd cannot be built without Go")
 with tempfile.TemporaryDirectory(prefix="etcdpp-large-") as work:
     red, blue = (snapshot_with(color, work) for color in ("red", "blue"))
     new_member(red)

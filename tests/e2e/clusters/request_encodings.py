@@ -13,12 +13,11 @@ import pathlib
 import random
 import re
 import subprocess
-import sys
 
 import frames
 import wire
 from etcd_tools import etcd_tools
-from member import check, check_equal, end
+from member import check, check_equal, end, skip
 from members import Members
 from odd_encodings import JUNK, Enum, OddEncoder, OneOf, plain
 from raw_calls import fields, first
@@ -182,9 +181,7 @@ def main():
     parser.add_argument("--rounds", type=int, default=15)
     parser.add_argument("--etcd", type=os.path.abspath, action="append", default=[], help="also test this older etcd")
     options = parser.parse_args()
-    if (tools := etcd_tools()) is None:
-        print("SKIPPED: etcd cannot be built without Go")
-        sys.exit(77)
+    tools = etcd_tools() or skip("etcd cannot be built without Go")
     newest = os.path.join(tools, "etcd")
     for etcd in [*options.etcd, newest]:
         play(options, etcd, newest)

@@ -14,7 +14,7 @@ import sys
 import threading
 import time
 
-from member import check, check_equal, encoded, end, wait_until
+from member import check, check_equal, encoded, end, skip, wait_until
 from members import Members, metric
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -64,8 +64,7 @@ def all_serve(members, clients, stage):
 
 def main():
     if not OLD:
-        print("SKIPPED: no etcdppd of an earlier release was named; run `scripts/test --long rolling_upgrade`")
-        sys.exit(77)
+        skip("no etcdppd of an earlier release was named; run `scripts/test --long rolling_upgrade`")
     with Members(CTL, os.path.abspath(OLD)) as members:
         clients = [Client(members, name) for name in members.all]
         all_serve(members, clients, "before")

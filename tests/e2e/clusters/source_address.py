@@ -12,7 +12,7 @@ import subprocess
 import sys
 
 from certificates import Authority, peer_flags
-from member import check, check_equal, end, free_port, wait_until
+from member import check, check_equal, end, free_port, skip, wait_until
 from members import Members
 
 CTL, SERVER = sys.argv[1:3]
@@ -22,8 +22,7 @@ if sys.argv[-1] != "--inside":
     set_up = "ip link set lo up" + "".join(f" && ip address add {ip} dev lo" for ip in ADDRESSES.values())
     isolated = ["unshare", "--net", *(["--map-root-user"] if os.getuid() else []), "sh", "-c"]
     if subprocess.run([*isolated, set_up], check=False).returncode != 0:
-        print("SKIPPED: source addresses: this needs `ip`, and root or user namespaces")
-        sys.exit(77)
+        skip("source addresses: this needs `ip`, and root or user namespaces")
     os.execvp("unshare", [*isolated, set_up + ' && exec "$@"', "sh", sys.executable, *sys.argv, "--inside"])
 
 

@@ -36,12 +36,9 @@ def play_page(name, least_commands):
     commands = steps(read(PAGES / name))
     check(f"{name} has commands", len(commands) >= least_commands, commands)
     with tempfile.TemporaryDirectory() as folder:
-        member = Member(CTL, SERVER, os.path.join(folder, "m1.etcd")).must_be_ready()
-        try:
+        with Member(CTL, SERVER, os.path.join(folder, "m1.etcd")).must_be_ready() as member:
             for command, expected in commands:
                 play(command, expected, member.port, os.path.join(folder, "output"))
-        finally:
-            member.end(kill=True)
 
 
 def compare_lists():

@@ -21,6 +21,7 @@ import subprocess
 import sys
 import tempfile
 
+from kubernetes_values import field
 from member import Member, check, check_equal, end
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -71,10 +72,6 @@ NEEDS_A_CRASH = {"--wal-dir", "--database-only"}
 ALWAYS_SO = {("export", "--bbolt", "--show-secrets")}
 # Names that an unfinished "out" has, or has had in some release.
 NEIGHBOURS = ["out.part", "out.1.part", "out.part.rows", "out.tmp/file", "out.1.tmp/file", "out.tmp.tmp/file"]
-
-
-def field(number, data):
-    return bytes([number << 3 | 2, len(data)]) + data
 
 
 def make_member(name, word):

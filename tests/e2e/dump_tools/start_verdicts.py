@@ -18,6 +18,7 @@ from pathlib import Path
 from logged_in import b64
 from member import ENV, Member, check, check_equal, end, wait_until
 from members import Members
+from repairing import segment
 from ui_page import Ui, dump
 
 parser = argparse.ArgumentParser()
@@ -35,10 +36,6 @@ OUTCOMES = {"a start would refuse": "refuses", "a start would repair": "repairs"
 def run(program, *arguments):
     command = [Path(CTL).with_name(program), *map(str, arguments)]
     return subprocess.run(command, capture_output=True, text=True, errors="replace", env=ENV, check=False)
-
-
-def segment(directory):
-    return sorted(directory.glob("member/wal/0*.wal"))[-1]
 
 
 def copy(source, target):

@@ -93,16 +93,13 @@ def own_commands(members):
 
 
 def mirror(members):
-    other = Member(CTL, SERVER, members.directory("mirror"), FLAGS).must_be_ready()
-    try:
+    with Member(CTL, SERVER, members.directory("mirror"), FLAGS).must_be_ready() as other:
         other.ctl("user", "add", f"root:{SECRET}")
         other.ctl("auth", "enable")
         there = (f"127.0.0.1:{other.port}", f"--dest-user=root:{SECRET}")
         with Running(members, "make-mirror", "--prefix=/shop/", ANN, *there) as copy:
             arrived = lambda: "old" in other.ctl("get", "/shop/bread", ROOT)[1]  # noqa: E731
             wait_until("the mirror has the key", arrived, 60, copy.output)
-    finally:
-        other.end(kill=True)
 
 
 def through_a_lost_member(members):

@@ -26,11 +26,8 @@ DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6
 @contextlib.contextmanager
 def member(flags=(), **how):
     with tempfile.TemporaryDirectory() as folder:
-        started = Member(CTL, SERVER, os.path.join(folder, "m.etcd"), flags, **how)
-        try:
+        with Member(CTL, SERVER, os.path.join(folder, "m.etcd"), flags, **how) as started:
             yield started
-        finally:
-            started.end(kill=True)
 
 
 def opening(stream, method):

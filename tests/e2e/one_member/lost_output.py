@@ -23,8 +23,7 @@ def must_fail(what, command, **how):
 
 def main():
     with tempfile.TemporaryDirectory() as folder, open("/dev/full", "w") as full:
-        member = Member(CTL, SERVER, os.path.join(folder, "m1.etcd")).must_be_ready()
-        try:
+        with Member(CTL, SERVER, os.path.join(folder, "m1.etcd")).must_be_ready() as member:
             member.ctl("put", "key", "v" * 20_000)
             ctl = [CTL, "--endpoints", f"127.0.0.1:{member.port}"]
             lines = ("get key", "get key -w json", "put a b", "watch key --rev 1", "status", "history key", "--help")
@@ -38,8 +37,6 @@ def main():
                     stdout=part,
                     preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (10_000, 10_000)),
                 )
-        finally:
-            member.end(kill=True)
     end()
 
 

@@ -12,12 +12,11 @@ import sys
 import tempfile
 from pathlib import Path
 
-from member import Member, check_equal, end
+from member import Member, check_equal, end, skip
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 if not shutil.which("strace") or subprocess.run(["strace", "true"], capture_output=True, check=False).returncode:
-    print("SKIPPED: strace is missing, or may not trace")
-    sys.exit(77)
+    skip("strace is missing, or may not trace")
 
 with tempfile.TemporaryDirectory(prefix="etcdpp-warm-") as work:
     traced = Path(work, "traced")

@@ -23,7 +23,7 @@ from pathlib import Path
 
 from certificates import LOOPBACK
 from installed import ROOT
-from member import check, check_equal, encoded, end, free_port, read, wait_until
+from member import check, check_equal, encoded, end, free_port, read, skip, wait_until
 from tls_members import TlsMembers
 
 CTL, SERVER = sys.argv[1:3]
@@ -136,8 +136,7 @@ def find_programs():
                 subprocess.run(["dpkg", "-x", package, f"{work}/files"], check=True)
                 os.rename(f"{work}/files/usr/bin", folder)
     if not os.path.exists(f"{folder}/promtool"):
-        print("SKIPPED: prometheus and promtool are not in PATH, and `apt-get download prometheus` does not bring both")
-        sys.exit(77)
+        skip("prometheus and promtool are not in PATH, and `apt-get download prometheus` does not bring both")
     return f"{folder}/prometheus", f"{folder}/promtool"
 
 

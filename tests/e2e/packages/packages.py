@@ -27,7 +27,7 @@ from pathlib import Path
 import package_metadata
 from certificates import LOOPBACK, Authority
 from installed import ROOT, in_root, run, session, session_on_this_machine, tls_flags
-from member import check, check_equal, end, read
+from member import check, check_equal, end, read, skip
 
 PROGRAMS = ("etcdppd", "etcdppctl", "waldump", "mvccdump")
 OTHER_DEBIAN = ["--variant=minbase", "--include=systemd,libnss-myhostname,libnss-systemd,openssl", "trixie"]
@@ -346,8 +346,7 @@ def main():
     as_root = [] if os.geteuid() == 0 else ["--map-root-user"]
     isolated = ["unshare", *as_root, "--net", "sh", "-c", 'PATH=$PATH:/usr/sbin; ip link set lo up && exec "$@"', "sh"]
     if why := obstacle(options, isolated):
-        print(f"SKIPPED: {why}")
-        sys.exit(77)
+        skip(why)
     with tempfile.TemporaryDirectory(prefix="etcdpp-packages-") as work:
         step(make_packages, work, options.build)
         step(metadata, work, options.validate)

@@ -10,7 +10,7 @@ import tempfile
 from pathlib import Path
 
 from installed import ROOT, run
-from member import check, check_equal, end
+from member import check, check_equal, end, skip
 
 SCRIPT = "tools/release/describe.cmake"
 GIT = {"PATH": os.environ["PATH"], "GIT_CONFIG_NOSYSTEM": "1"}
@@ -78,8 +78,7 @@ def programs(ctl: str, server: str) -> None:
 
 
 if not shutil.which("dpkg"):
-    print("SKIPPED: there is no dpkg to compare versions")
-    sys.exit(77)
+    skip("there is no dpkg to compare versions")
 with tempfile.TemporaryDirectory(prefix="etcdpp-versions-") as folder:
     commits_and_copies(Path(folder))
 programs(*sys.argv[1:3])

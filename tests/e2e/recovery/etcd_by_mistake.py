@@ -7,17 +7,15 @@ usage: etcd_by_mistake.py <etcdppctl> <etcdppd>
 import os
 import re
 import shutil
-import sys
 
 from etcd_tools import etcd_tools
-from member import check, check_equal
+from member import check, check_equal, skip
 from restoring import CTL, WORK, at, contents, run, run_parts, save_member, serves_keys, start, succeeds
 
 TOOLS = etcd_tools()
 if not TOOLS:
     shutil.rmtree(WORK)
-    print("SKIPPED: there is no Go to build the real etcd", flush=True)
-    sys.exit(77)
+    skip("there is no Go to build the real etcd")
 ETCD = os.path.join(TOOLS, "etcd")
 
 

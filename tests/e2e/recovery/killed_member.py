@@ -14,7 +14,6 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from contextlib import contextmanager
 
 from etcd_tools import etcd_tools
 from member import ENV, Member, check, check_equal, end, failures, read, wait_until
@@ -78,13 +77,8 @@ def copy(source, name):
     return name
 
 
-@contextmanager
 def running(name, flags=(), server=SERVER):
-    member = Member(CTL, server, os.path.join(WORK, name), flags).must_be_ready()
-    try:
-        yield member
-    finally:
-        member.end(kill=True)
+    return Member(CTL, server, os.path.join(WORK, name), flags).must_be_ready()
 
 
 def served(name, flags=(), server=SERVER):

@@ -2,17 +2,10 @@
 
 import struct
 
+from frames import varint
 from member import check
 
 PAGE_SIZE = 4096
-
-
-def varint(number):
-    out = bytearray()
-    while number >= 0x80:
-        out.append(number & 0x7F | 0x80)
-        number >>= 7
-    return bytes(out) + bytes([number])
 
 
 def field(number, value):

@@ -59,6 +59,12 @@ def end():
     sys.exit(1 if failures else 0)
 
 
+def skip(why):
+    """Ends a test that cannot run here."""
+    print(f"SKIPPED: {why}", flush=True)
+    sys.exit(77)
+
+
 def wait_until(what, condition, seconds=60, detail=lambda: ""):
     """Waits for an event. That it came in time is a check."""
     deadline, pause = time.monotonic() + seconds, 0.002
@@ -81,7 +87,7 @@ def read(path):
 class Member:
     """Started on new ports, unless told; `flags` (name: value) win over the usual ones, and None leaves one out. `ready`: it serves; else it has ended,
     which is for the caller to judge. Its log is beside its directory, or in a folder of its own. It says the same peer URL at
-    every start, nobody's unless `own_peer_url`."""
+    every start, nobody's unless `own_peer_url`. A `with` kills it at the end."""
 
     def __init__(self, ctl, server, directory, flags=(), *, port=None, peer_port=None, own_peer_url=False, env=ENV, preexec=None, wait=True, log_folder=None):
         self.ctl_program, self.directory, self.env = ctl, directory, env
@@ -141,3 +147,9 @@ class Member:
     def end(self, kill=False, seconds=60):
         (self.process.kill if kill else self.process.terminate)()
         return self.process.wait(seconds)
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.end(kill=True)

@@ -3,10 +3,9 @@
 import datetime
 import glob
 import os
-import sys
 import time
 
-from member import wait_until
+from member import skip, wait_until
 from members import metric
 
 
@@ -32,8 +31,7 @@ def clock_from(path):
     """The variables that shift a process's wall clock by the offset in a file, such as "+60" or "-2d"."""
     libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
     if not libraries:
-        print("SKIPPED: the tests with wrong clocks, because libfaketime is not installed", flush=True)
-        sys.exit(77)
+        skip("the tests with wrong clocks, because libfaketime is not installed")
     return {
         "LD_PRELOAD": libraries[0],
         "FAKETIME_TIMESTAMP_FILE": str(path),

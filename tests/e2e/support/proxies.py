@@ -4,14 +4,13 @@ import base64
 import json
 import os
 import subprocess
-import sys
 import tempfile
 import urllib.error
 import urllib.request
 from contextlib import ExitStack
 
 from etcd_tools import etcd_tools
-from member import ENV, Member, check_equal, free_port, read, wait_until
+from member import ENV, Member, check_equal, free_port, read, skip, wait_until
 
 READY = {"gateway": "ready to proxy client requests", "grpc-proxy": "started gRPC proxy"}
 
@@ -21,10 +20,7 @@ class Site(ExitStack):
 
     def __init__(self, server):
         super().__init__()
-        self.tools = etcd_tools()
-        if not self.tools:
-            print("SKIPPED: there is no real etcd")
-            sys.exit(77)
+        self.tools = etcd_tools() or skip("there is no real etcd")
         self.folder = self.enter_context(tempfile.TemporaryDirectory(prefix="etcdpp-proxies-"))
         self.etcdctl, self.server = f"{self.tools}/etcdctl", f"{self.folder}/etcd"
         os.symlink(os.path.abspath(server), self.server)

@@ -12,13 +12,12 @@ import contextlib
 import resource
 import socket
 import ssl
-import sys
 import threading
 import time
 
 from certificates import client_context
 from frames import call, message
-from member import check, check_equal, check_memory, encoded, end, wait_until
+from member import check, check_equal, check_memory, encoded, end, skip, wait_until
 from raw_calls import memory_mb, part
 from tls_members import TlsMembers, is_served
 
@@ -135,8 +134,7 @@ def main():
     options = parser.parse_args()
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     if hard < SILENT + STALLED + 500:
-        print(f"SKIPPED: the limit of open files is only {hard}")
-        sys.exit(77)
+        skip(f"the limit of open files is only {hard}")
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, 20_000), hard))
     with TlsMembers(options.ctl, options.server, flags={"--election-timeout": "2000"}) as members:
         leader = members.leader_name()

@@ -11,7 +11,6 @@ import ssl
 import subprocess
 import sys
 import tempfile
-from contextlib import contextmanager
 
 from certificates import LOOPBACK, Authority, client_context, client_flags, ctl_flags, join, openssl, peer_flags
 from frames import PREFACE, SETTINGS, frame, request_headers
@@ -21,17 +20,12 @@ from tls_members import TlsMembers, get, is_served, url_flags
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 
 
-@contextmanager
 def running(work, flags, wait=True):
     """One member with https for clients and peers, unless `flags` say otherwise. Their values may name its {port}."""
     port, peer_port = free_port(), free_port()
     flags = {name: value.replace("{port}", str(port)) for name, value in flags.items()}
     flags = url_flags(port, peer_port) | {"--initial-cluster": f"m1=https://127.0.0.1:{peer_port}"} | flags
-    member = Member(CTL, SERVER, os.path.join(work, f"m{port}.etcd"), flags, port=port, peer_port=peer_port, wait=wait)
-    try:
-        yield member
-    finally:
-        member.end(kill=True)
+    return Member(CTL, SERVER, os.path.join(work, f"m{port}.etcd"), flags, port=port, peer_port=peer_port, wait=wait)
 
 
 def ctl(endpoint, *arguments):

@@ -91,18 +91,13 @@ class Pki:
         return client_flags(self.own, self.bundle) | peer_flags(self.own, self.bundle)
 
 
-@contextlib.contextmanager
 def running(program, pki, flags, others="", wait=True):
     port, peer_port = free_port(), free_port()
     usual = (
         url_flags(port, peer_port) | pki.flags() | {"--initial-cluster": f"m1=https://127.0.0.1:{peer_port}{others}"}
     )
     flags = {flag: value.replace("{port}", str(port)) for flag, value in flags.items()}
-    member = Member(CTL, program, pki.path(f"m{port}.etcd"), usual | flags, port=port, peer_port=peer_port, wait=wait)
-    try:
-        yield member
-    finally:
-        member.end(kill=True)
+    return Member(CTL, program, pki.path(f"m{port}.etcd"), usual | flags, port=port, peer_port=peer_port, wait=wait)
 
 
 def connect(place, context, **how):
