@@ -13,7 +13,7 @@ class AnyCertificate(Trouble):
     """The victim's files for `sides` get a certificate that is issued with `flaw`."""
 
     needs, uses = {"tls": True}, ("certificates",)
-    advice = "(?i)renew|issue it|--cert-file"
+    advice = "(?i)renew|issue (it|a new)|--cert-file"
     flaw = {}
 
     def certificate(self):

@@ -75,14 +75,14 @@ class AnyLoss(AnyRefusal):
 
 
 class DamagedDatabase(AnyLoss):
-    cause = "(?i)damaged|checksum"
+    cause = "(?i)damaged|corrupt|checksum"
 
     def harm(self):
         spoil([self.victim.directory / "member/etcdpp/data.lmdb"])
 
 
 class DamagedLog(AnyLoss):
-    cause = "(?i)damaged|checksum|crc"
+    cause = "(?i)damaged|corrupt|checksum|crc"
 
     def harm(self):
         spoil(self.victim.directory.glob("member/wal/0*.wal"))

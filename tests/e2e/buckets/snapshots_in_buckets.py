@@ -129,7 +129,9 @@ def damage():
         return data[:-9] + bytes([data[-9] ^ 1]) + data[-8:]
 
     cases = [
-        (change(data), "corrupt or truncated") for data in (encrypted, compressed) for change in (flipped, lambda d: d[:-1])
+        (change(data), "corrupt or truncated")
+        for data in (encrypted, compressed)
+        for change in (flipped, lambda d: d[:-1])
     ]
     for data, text in [*cases, (flipped(plain), "has changed"), (plain[:9000], "ends after"), (b"", "is empty")]:
         minio.put("bad", data)
