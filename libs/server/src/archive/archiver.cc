@@ -1,6 +1,7 @@
 #include "archiver.h"
 
 #include <algorithm>
+#include <exception>
 #include <utility>
 
 #include <etcdpp/base/random.h>
@@ -41,6 +42,13 @@ void log_archive_failure(const Basics& basics, const base::Error& why) {
           (objects::is_in_bucket(place) ? "Check the bucket, the credentials and their permissions"
                                         : "Check that the archive's disk is mounted, is writable and has free space"),
       {{"archive", place}, {"error", why.message() + (read_only ? config::advice_for_writing(why.code, place) : "")}});
+}
+
+/// The standard library throws if memory or threads run out. That must fail the upload, and not end the member.
+base::Result<base::Duration> without_exception(const std::function<base::Result<base::Duration>()>& step) try {
+  return step();
+} catch (const std::exception& error) {
+  return base::Error(std::make_error_code(std::errc::not_enough_memory), error.what());
 }
 
 }  // namespace
@@ -149,7 +157,7 @@ bool Archiver::repeat(const std::function<base::Result<base::Duration>()>& step)
   base::Instant next_warning{};
   while (true) {
     const base::Instant began = writer_.clock.now();
-    const base::Result<base::Duration> next = step();
+    const base::Result<base::Duration> next = without_exception(step);
     if (next) {
       if (std::exchange(pause, {}) != base::Duration{})
         writer_.logger.info("archiving has resumed", {{"archive", member_.config().wal_archive}});
