@@ -161,9 +161,21 @@ def key_rotation():
     check("the members have not sent snapshots in turn", len(snapshots) <= 1, snapshots)
 
 
+def one_member_without_key():
+    archive = at("half-archive")
+    succeeds("a key", "sh", "-ec", "age-keygen -o half; age-keygen -y half > half.pub")
+    flags = QUICK | {"--wal-archive": archive, "--wal-archive-recipients-file": at("half.pub")}
+    with Members(CTL, SERVER, flags=flags) as members:
+        members.stop("m1")
+        members.serve("m1", flags={"--wal-archive-recipients-file": None})
+        for key in "abcdef":
+            put_and_archive(members.all["m1"], key)
+        check_equal("the plain objects restore without a key", restored(archive, "--latest"), list("abcdef"))
+
+
 def all_at_once():
     """The cases mostly wait for the members' timers."""
-    cases = (emptied_bucket, locked_bucket, restart_in_outage, fast_clock, key_rotation)
+    cases = (emptied_bucket, locked_bucket, restart_in_outage, fast_clock, key_rotation, one_member_without_key)
     with ThreadPoolExecutor(len(cases)) as pool:
         for case in [pool.submit(case) for case in cases]:
             case.result()

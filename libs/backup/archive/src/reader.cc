@@ -133,7 +133,12 @@ class Reader::Transfer {
     }
     const base::Error& error = fetched.status.error();
     if (fetched.failed_locally) return error;
-    if (error.code == packing::Errc::kNoIdentity && reader_.identities_.empty())
+    // While encryption is turned on or off member by member, the archive has both kinds of objects.
+    const auto may_replace = [&item](const Item& other) {
+      return !other.encrypted && other.end.index >= item.end.index;
+    };
+    if (error.code == packing::Errc::kNoIdentity && reader_.identities_.empty() &&
+        std::ranges::none_of(catalog_.items, may_replace))
       return base::Error(error.code, address_of(item) + "; name the file with the secret key in --identity");
     const bool missing = error.code == objects::Errc::kNotFound;
     if (missing) changed_stores_.insert(item.store);
