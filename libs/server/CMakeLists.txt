@@ -5,7 +5,7 @@ etcdpp_add_library(server
     src/root_reset/root_plan.cc src/root_reset/root_reset.cc
     src/start_advice.cc
     src/restarts.cc
-    src/scrub_thread.cc
+    src/scrub_thread.cc src/early_bootstrap.cc
   DEPS etcdpp::api etcdpp::peering etcdpp::member_tls etcdpp::member etcdpp::datadir etcdpp::repair etcdpp::state etcdpp::base
     etcdpp::config etcdpp::raft etcdpp::wal etcdpp::backend etcdpp::mvcc etcdpp::exchange etcdpp::lease etcdpp::net
     etcdpp::gateway etcdpp::transport etcdpp::messages

@@ -59,6 +59,7 @@
 #include <etcdpp/tracing/tracer.h>
 
 #include "archive/archiver.h"
+#include "early_bootstrap.h"
 #include "memory_lock.h"
 #include "restarts.h"
 #include "root_reset/root_reset.h"
@@ -244,6 +245,7 @@ base::Result<> Server::Running::bind_listeners() {
 base::Result<> Server::Running::start(Options options) {
   on_serving_ = std::move(options.on_serving);
   logger_.info("configuring client listeners", {{"listen-client-urls", config::url_texts(config_.listen_client_urls)}});
+  ETCDPP_TRY(undo_early_bootstrap(options));
   const std::optional<repair::Finding> retired = find_retired_files(config_, options.env);
   if (retired) options.finding = encode_finding(*retired);
   bool existed = retired || has_member(config_, options.env);
@@ -285,7 +287,8 @@ base::Result<> Server::Running::start(Options options) {
   if (on_peer_port) on_peer_port({*member_, [this] { threads_->core().wake(); }});
   if (network_)
     network_->start(*member_, *hasher_, {.on_messages = [this] { threads_->core().heard_peers(); }, .on_removed = on_removed, .on_diverged = [this, &env] { turn_away(env); },
-                                         .on_corruption = [this](const base::Error& error) { report_damage(scrub::Part::kDatabase, error); }});
+                                         .on_corruption = [this](const base::Error& error) { report_damage(scrub::Part::kDatabase, error); },
+                                         .on_restored_peer = restart_to_join(options)});
   if (options.on_waiting) options.on_waiting("a majority of the cluster");
   // A refill may take long, and a probe must not end it. gRPC still waits, so that clients choose another member.
   std::vector<std::string_view> early = {kEarlyMetrics};

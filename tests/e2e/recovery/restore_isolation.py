@@ -83,16 +83,12 @@ def own_survivors_and_later_members():
         members.stop("m1", "m2")
         members.start("m3")
         members.await_line("m3", "serving peer traffic")
-        members.start("m1")
-        members.await_line("m3", "started empty before its restored peers")
-        destroy(members, "m3")
-
-        # m3 joins with its bootstrap flags. It is interrupted before it has heard from a leader.
-        members.stop("m1")
         members.start("m1", {"--election-timeout": 50000})
-        members.await_line("m1", "serving peer traffic")
-        members.start("m3")
-        members.await_line("m3", "serving peer traffic")
+        members.await_line("m3", "started empty before its restored peers")
+
+        # m3 starts over, and joins with its bootstrap flags. It is interrupted before it has heard from a leader.
+        log = members.all["m3"].log
+        wait_until("m3 has restarted", lambda: log().count("serving peer traffic") == 2, detail=log)
         members.stop("m1", "m3", kill=True)
         members.serve("m1", "m2", "m3")
         await_keys(members.all["m3"], "archived", "restored")

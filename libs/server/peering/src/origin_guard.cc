@@ -47,12 +47,7 @@ void OriginGuard::ask(raft::NodeId id, std::function<void()> if_empty) {
       ports_.logger.info("another member has data, and this one has none; it waits for a leader that sends them",
                          {{"remote-peer-id", base::hex(id)}});
     }
-    if (store == PeerStore::kRestored && !met_data_.exchange(true)) {
-      ports_.logger.error(
-          "this member started empty before its restored peers, so it has the wrong cluster ID. Stop it, delete its "
-          "data directory, which holds no keys, and start it again",
-          {{"remote-peer-id", base::hex(id)}});
-    }
+    if (store == PeerStore::kRestored && !met_data_.exchange(true)) ports_.on_restored_peer();
     if (store == PeerStore::kEmpty && !met_data_) if_empty();
   });
 }

@@ -132,7 +132,8 @@ void PeerNetwork::guard_origin() {
       .applied = member_->state().applied,
       .logger = logger_,
       .ask = [this](raft::NodeId id, net::OutgoingRequest request, Done<PeerAnswer> done) { ask(id, std::move(request), config_.request_timeout(), std::move(done)); },
-      .send = [this](raft::Message message) { transport_->send({std::move(message)}); }});
+      .send = [this](raft::Message message) { transport_->send({std::move(message)}); },
+      .on_restored_peer = [this] { events_.on_restored_peer(); }});
 }
 
 void PeerNetwork::guard_against_rollback(Member& member, bool existed) {

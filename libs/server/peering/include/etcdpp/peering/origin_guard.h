@@ -47,6 +47,8 @@ class OriginGuard {
     /// Each answer must have come before the guard is destroyed.
     std::function<void(raft::NodeId, net::OutgoingRequest, Done<PeerAnswer>)> ask;
     std::function<void(raft::Message)> send;
+    /// Called once if a peer was restored under a new cluster ID, which this member cannot adopt while it runs.
+    std::function<void()> on_restored_peer = [] {};
   };
 
   /// `first_entries` is the number of bootstrap entries if the member has nothing else. 0 disables the guard.

@@ -70,6 +70,8 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
     std::function<void()> on_diverged;
     /// A snapshot could not be sent because the database is corrupt. This comes in the thread of the transfer.
     std::function<void(const base::Error&)> on_corruption;
+    /// See OriginGuard::Ports.
+    std::function<void()> on_restored_peer = [] {};
   };
   /// Call it before start(). A member checks its own directory only with --self-repair=replace, which can act on a finding.
   void guard_against_rollback(Member& member, bool existed);
