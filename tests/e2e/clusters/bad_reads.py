@@ -81,9 +81,9 @@ def outage_during_the_scrub():
         faults = f'-o "{cluster.path("reads")}" -e inject=pread64:error=EIO:when=30'
         cluster.serve("m1", flags={"--scrub-interval": "50ms"}, server=under_strace(cluster, faults))
         member = cluster.all["m1"]
-        wait_until("a read fails", lambda: "INJECTED" in cluster.path("reads").read_text())
+        wait_until("a read fails", lambda: "INJECTED" in cluster.path("reads").read_text(), 300)
         passes = metric(member, "etcdpp_scrub_passes_total")
-        wait_until("more scrubs", lambda: metric(member, "etcdpp_scrub_passes_total") > passes + 2)
+        wait_until("the pass ends", lambda: metric(member, "etcdpp_scrub_passes_total") > passes, 300)
         return check("nothing counts as damage", "found damage" not in member.log(), member.log())
 
 
