@@ -182,7 +182,24 @@ def piped_keys():
     member.ctl("snapshot", "save", at("saved.age"), "--recipients-file", fifo("again", public))
     member.end()
     identity = fifo("identity", read(at("key")))
-    restores("a named pipe opens a snapshot", "saved.age", "--latest", "--identity", identity, keys=["a"])
+    restores(
+        "one pipe opens archive and snapshot", archive, "saved.age", "--latest", "--identity", identity, keys=["a"]
+    )
+
+
+def snapshot_in_place_of_lost_objects():
+    archive = at("headless-archive")
+    member = start(at("headless"), QUICK | {"--wal-archive": archive}).must_be_ready()
+    for key in KEYS:
+        member.ctl("put", key, "v", "--command-timeout=1m")
+        await_archived(member)
+        if key == KEYS[0]:
+            member.ctl("snapshot", "save", at("nightly.db"))
+            oldest = list(Path(archive).glob("*/*.zst"))
+    member.end()
+    for path in oldest:
+        path.unlink()
+    restores("the remaining WAL chunks continue a snapshot", archive, "nightly.db", "--latest")
 
 
 def large_database():
@@ -222,5 +239,6 @@ with Minio(WORK) as minio:
         chunk_replaced_since_listing,
         deleted_versions,
         piped_keys,
+        snapshot_in_place_of_lost_objects,
         large_database,
     )

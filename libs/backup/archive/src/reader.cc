@@ -23,6 +23,13 @@ constexpr unsigned kParallelChunks = 8;
 /// After so many refusals in a row, the cause is the credentials rather than the objects.
 constexpr unsigned kMaxRefusals = 64;
 
+/// A snapshot file names its members, but not its cluster. If the archive has no base snapshot to compare it with, the
+/// joined WAL must name a real member, or the two would seem to belong to different clusters.
+std::uint64_t owner_of_joined_wal(const Catalog& catalog) {
+  const bool only_chunks = !catalog.items.empty() && std::ranges::all_of(catalog.items, &Item::is_chunk);
+  return only_chunks ? catalog.items.back().member_id : kNoMember;
+}
+
 /// Chooses the WAL chunks from the entry after `start.previous_index` up to `last_index` or the first gap. Where there
 /// is a choice, it avoids the members of `rejected`, because their other objects often fail for the same reason.
 std::vector<FetchJob> plan_chunks(const Catalog& catalog, FetchJob start, std::uint64_t last_index,
@@ -101,7 +108,7 @@ class Reader::Transfer {
     base::Env& env = reader_.env_;
     ETCDPP_ASSIGN(const auto file, env.open(segment_path(directory, span.from), base::OpenMode::kCreateNew));
     packing::FileSink sink(*file);
-    ChunkWriter segment(sink, {kNoMember, catalog_.timeline.cluster_id}, {});
+    ChunkWriter segment(sink, {owner_of_joined_wal(catalog_), catalog_.timeline.cluster_id}, {});
     FetchJob next{.item = {}, .previous_index = span.from};
     const auto add_entry = [&](const EntryHead& head, base::BytesView entry) {
       return head.index > next.previous_index ? segment.add(entry) : base::Result<>();
