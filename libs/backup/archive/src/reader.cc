@@ -212,7 +212,7 @@ class Reader::Transfer {
 
   Reader& reader_;
   Catalog& catalog_;
-  std::mutex progress_mutex_;
+  std::mutex progress_mutex_;  // guards reader_.progress_
   Fetcher chunks_;
   Fetcher snapshots_;
   std::set<std::size_t> changed_stores_;

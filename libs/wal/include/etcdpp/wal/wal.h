@@ -215,7 +215,7 @@ class Wal {
   /// The open and locked segments, the oldest first. The last one gets the next record.
   std::vector<Segment> held_;
   /// The owner locks this to change held_ once the log is open, and other threads lock it to read held_.
-  mutable std::mutex held_mutex_;
+  mutable std::mutex held_mutex_;  // guards held_ in that way
   /// The metadata as it is in the log, for the beginning of new segments.
   base::Bytes metadata_;
   std::uint32_t crc_ = 0;
