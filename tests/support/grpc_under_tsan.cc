@@ -2,5 +2,5 @@
 // instrumented, so ThreadSanitizer does not see its locks, and would report false races. The code of etcdpp in the same
 // program is still checked. The server does not use this library.
 
-extern "C" __attribute__((visibility("default"))) const char* __tsan_default_options() { return "ignore_noninstrumented_modules=1"; }
-extern "C" __attribute__((visibility("default"))) const char* __tsan_default_suppressions() { return "race:libgrpc\nrace:libabsl\nrace:grpc::\nrace:grpc_core\n"; }
+extern "C" [[gnu::weak]] __attribute__((visibility("default"))) const char* __tsan_default_options() { return "ignore_noninstrumented_modules=1"; }
+extern "C" [[gnu::weak]] __attribute__((visibility("default"))) const char* __tsan_default_suppressions() { return "race:libgrpc\nrace:libabsl\nrace:grpc::\nrace:grpc_core\n"; }
