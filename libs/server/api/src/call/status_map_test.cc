@@ -25,7 +25,7 @@ TEST_CASE("status map: every error of the server has a text and a code of its ow
     else CHECK(status.message == text);
     ++known;
   }
-  CHECK(known == static_cast<int>(server::Errc::kRefilling));
+  CHECK(known == static_cast<int>(server::Errc::kFilesDeleted));
 }
 
 TEST_CASE("status map: what clients match on") {
