@@ -103,7 +103,7 @@ class UpstreamStream final : private net::GrpcClientHandler, private net::Timer 
     base::Instant given_up_at;
   };
   /// Whether the member's progress responses can be trusted. Older versions of etcd respond at once, even while events
-  /// are pending. Only they respond on a stream without watchers, so each stream begins with such a request.
+  /// are pending. To detect them, a new stream requests progress before it has a watcher; newer versions stay silent.
   enum class Progress { kUnknown, kExact, kPremature };
   struct PollTimer final : net::Timer {
     explicit PollTimer(UpstreamStream& owner) : upstream_stream(owner) {}
