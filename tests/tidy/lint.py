@@ -125,7 +125,9 @@ def clang_tidy(files):
     public = tuple(f"-I{folder}" for folder in sorted(glob.glob(f"{ROOT}/libs/**/include", recursive=True)))
     in_c = [path for path in files if path.endswith(".c")]
     for path in (path for path in files if path not in in_c):
-        nearest = path if path in flags_of else max(flags_of, key=lambda s: len(os.path.commonprefix([s, path])))
+        # A public header takes the flags of its own library, not those of a library in a subfolder.
+        place = path.replace("/include/etcdpp/", "/src/")
+        nearest = path if path in flags_of else max(flags_of, key=lambda s: len(os.path.commonprefix([s, place])))
         # What tests/install and this folder have is not a part of the build.
         outside = path.startswith((f"{ROOT}/tests/install/", HERE))
         groups.setdefault((*public, f"-I{ROOT}/tests/install/released") if outside else flags_of[nearest], []).append(
