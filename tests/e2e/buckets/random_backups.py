@@ -316,6 +316,14 @@ def can_reach(keys, wanted):
     return reached > 0 and revision >= wanted
 
 
+def covers(windows, timeline, moment):
+    """Whether a time is in a recovery window. Nothing tells how long the last state before a gap has lasted."""
+    revision = max(it for it, asked_at in timeline.asked_at.items() if asked_at <= moment)
+    return any(
+        it["firstTime"] <= moment <= it["lastTime"] and (revision < it["last"] or it is windows[-1]) for it in windows
+    )
+
+
 def restore(timeline, listed):
     # Retention and lifecycle rules leave little of the past, so most restores aim at what is left.
     window = CHANCE.choice(listed["reachable"]) if CHANCE.random() < 0.85 else None
@@ -331,12 +339,10 @@ def restore(timeline, listed):
         store.put(key, body)
     if isinstance(told, str):
         counts["restores: refused" + (" after damage" if damaged else "")] += 1
-        wanted, first, last = (
-            (moment, "firstTime", "lastTime") if wish[0] == "--to-time" else (revision, "first", "last")
-        )
-        promised = any(it[first] <= wanted <= it[last] for it in listed["reachable"])
+        promised = any(it["first"] <= revision <= it["last"] for it in listed["reachable"])
         if wish[0] == "--to-time":
-            promised = promised and not damaged and not timeline.clock_was_wrong
+            clocks_agree = not timeline.clock_was_wrong and "clocks differ" not in told
+            promised = clocks_agree and not damaged and covers(listed["reachable"], timeline, moment)
         elif damaged:
             promised = can_reach(
                 [key for key in store.keys(f"etcd/{timeline.folder}/") if key not in damaged], revision

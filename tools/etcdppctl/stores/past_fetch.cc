@@ -20,6 +20,7 @@ struct Goal {
   std::optional<std::uint64_t> index{};
   std::int64_t revision = 0;
   const HighWaterMark* bump_above = nullptr;
+  std::string time_uncertainty{};
 
   bool is_before(const wal::Moment& moment) const { return index ? *index < moment.index : revision < moment.revision; }
   bool is_after(const wal::Moment& moment) const { return index ? *index > moment.index : revision > moment.revision; }
@@ -57,6 +58,7 @@ std::optional<base::Error> shortfall_for(const Goal& goal, const PastSources& so
   } else if (!reachable.empty()) {
     text += " An older database or snapshot is missing, or an archive that reaches further back.";
   }
+  if (!goal.time_uncertainty.empty()) text += " " + goal.time_uncertainty;
   if (objects::is_in_bucket(sources.reader.address(*sources.timeline)) && sources.reader.faults().empty())
     text += " In a bucket with versioning, --include-deleted also reads deleted objects.";
   if (nearest)
@@ -92,9 +94,13 @@ base::Result<FetchedPast> fetch_past(PastSources& sources, const PastWish& wish,
     if (!times.before && sources.older.empty() && sources.reader.faults().empty())
       return before_all_times(times, *wish.state.time);
   }
-  const Goal goal = goal_of(wish, times, coverage);
-  if (wish.state.time && ends_in_gap(times, *wish.state.time, timeline))
-    if (const auto why = shortfall_for({goal.name, *goal.index + 1}, sources)) return *why;
+  Goal goal = goal_of(wish, times, coverage);
+  goal.time_uncertainty = fetched.time_uncertainty;
+  if (wish.state.time && ends_in_gap(times, *wish.state.time, timeline)) {
+    Goal next_entry = goal;
+    ++*next_entry.index;
+    if (const auto why = shortfall_for(next_entry, sources)) return *why;
+  }
 
   const bool is_alone = sources.files.empty() && sources.older.empty();
   if (const auto why = shortfall_for(goal, sources); why && is_alone) return *why;

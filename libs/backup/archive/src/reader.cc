@@ -256,7 +256,7 @@ base::Result<PointInTime> Reader::around(Catalog& catalog, std::int64_t time, co
   std::vector<Item> unread = catalog.items;
   records.reserve(unread.size());
   for (const Item& item : unread) records.push_back({item.member_id, item.end, item.is_chunk()});
-  const std::vector<wal::Moment> starts = catalog.coverage().starting_points();
+  const std::vector<RecoveryWindow> windows = catalog.coverage().windows();
   Transfer transfer(*this, catalog, scratch);
   const auto add_records = [&](const Item& chunk, const FetchedObject& fetched) -> base::Result<bool> {
     ETCDPP_TRY(transfer.accept(chunk, fetched));
@@ -271,12 +271,12 @@ base::Result<PointInTime> Reader::around(Catalog& catalog, std::int64_t time, co
       return !item.is_chunk() || first == point.consulted.end() || *first > std::pair(item.member_id, item.end.index);
     });
     if (needed.empty()) {
-      // Nothing before the first starting point can be restored, so within the usual jitter that point is taken. For a
-      // new cluster, it is the empty state from the start of the timeline until the first record.
-      const bool has_started = !starts.empty() && starts.front().wall_milliseconds <= time;
-      if (has_started && !point.before) point.before = starts.front();
-      if (has_started && point.uncertainty.empty() && point.before->index < starts.front().index)
-        point.before = starts.front();
+      // The states just before a recovery window cannot be restored, so within the usual jitter its start is taken.
+      // For a new cluster, that is the empty state from the start of the timeline until the first record.
+      for (const RecoveryWindow& window : windows)
+        if (window.first.wall_milliseconds <= time &&
+            (!point.before || (point.uncertainty.empty() && point.before->index < window.first.index)))
+          point.before = window.first;
       return point;
     }
     ETCDPP_TRY(transfer.fetch_each(std::vector<Item>(needed.begin(), needed.end()), add_records));

@@ -274,4 +274,22 @@ TEST_CASE("maintenance: small chunks are joined, and keep their moments") {
           second);
 }
 
+TEST_CASE("reader: a time just after the base snapshot that ends a gap selects that snapshot") {
+  Archiving member;
+  const std::int64_t began = member.clock.wall_milliseconds();
+  for (int chunk = 0; chunk < 4; ++chunk) {
+    member.write(1);
+    REQUIRE(member.shipper->step());
+  }
+  Reader reader = member.reader();
+  Catalog& catalog = reader.timelines().at(0);
+  REQUIRE(catalog.items.size() == 4);
+  REQUIRE(member.disk.make_directories("/scratch"));
+  catalog.items.erase(catalog.items.begin() + 1);
+  // Another member took it half a second before this one recorded the same entry.
+  catalog.items.push_back({.end = {began + 3500, 4, 1}, .member_id = 2});
+  CHECK(reader.around(catalog, began + 3400, "/scratch").value().before->index == 3);
+  CHECK(reader.around(catalog, began + 3600, "/scratch").value().before->index == 4);
+}
+
 }  // namespace etcdpp::archive
