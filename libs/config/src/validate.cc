@@ -182,6 +182,11 @@ base::Result<> validate(const Config& config, const Given& given) {
     return refuse_config("--self-repair is " + base::go_quote(mode) + ", but must be off, refill or replace");
   }
   if (config.self_repair_interval < base::Duration::zero()) return refuse_config("--self-repair-interval must not be negative");
+  if (config.shadow && (config.initial_cluster_state != "existing" || config.force_new_cluster))
+    return refuse_config("--shadow follows a running cluster, so it needs --initial-cluster-state=existing, and excludes --force-new-cluster; `etcdppctl shadow add` prints the whole command");
+  if (config.shadow && config.self_repair == "replace")
+    return refuse_config("--shadow never changes the cluster's members, so it excludes --self-repair=replace; remove one of these flags");
+  if (config.shadow_compare_interval <= base::Duration::zero()) return refuse_config("--shadow-compare-interval must be positive");
   if (config.scrub_interval < base::Duration::zero()) return refuse_config("--scrub-interval must not be negative");
   if (const auto rate = config.distributed_tracing_sampling_rate; config.enable_distributed_tracing && (rate < 0 || rate > 1'000'000)) {
     return refuse_config(std::string("distributed tracing configurition is not valid: (tracing sampling rate must be ") + (rate < 0 ? "positive)" : "less than 1000000)"));

@@ -190,6 +190,10 @@ struct Config {
   std::vector<std::string> wal_archive_recipients;  ///< public keys of age; none: no encryption
   std::string wal_archive_recipients_file;          ///< more of them, one in each line
 
+  /// A flag of etcdpp, not of etcd: as long as the member is a learner, it is a shadow (docs/operations/shadow.md).
+  bool shadow = false;
+  base::Duration shadow_compare_interval = std::chrono::minutes(5);
+
   std::string effective_data_dir() const { return data_dir.empty() ? name + ".etcd" : data_dir; }
   base::DataPaths paths() const { return base::DataPaths(effective_data_dir(), wal_dir); }
   std::string member_dir() const { return paths().member_dir(); }
