@@ -142,7 +142,7 @@ void Gateway::answer(net::HttpExchangePtr exchange, const std::string& path) con
   net::HttpRequest request = exchange->take_request();
   GatewayCall::Parameters parameters{
       .server = server_, .method = *method, .types = types_of(method->path), .max_message = max_message_, .headers = *std::move(headers), .peer = std::move(request.peer),
-      .tls = std::move(request.tls), .certified = certified};
+      .tls = std::move(request.tls), .certified = certified, .connection_id = request.connection_id};
   if (socket != nullptr) return call_over(*socket, *long_bodies_, std::move(exchange), std::move(parameters));
   if (method->kind == net::MethodKind::kBidiStream) return GatewayCall::start_stream(std::move(exchange), std::move(parameters), std::move(request.body));
   call_with(*long_bodies_, std::move(exchange), std::move(parameters), std::move(request.body));

@@ -53,6 +53,7 @@ class GatewayCall final : public net::GrpcCall, private net::Timer {
     std::string peer;
     std::shared_ptr<const net::TlsPeer> tls;
     bool certified = false;  ///< whether the call has the identity of the certificate
+    std::uint64_t connection_id = 0;
   };
 
   /// Answers a unary or server-streaming call whose request is `message`.
@@ -65,6 +66,7 @@ class GatewayCall final : public net::GrpcCall, private net::Timer {
   std::string_view metadata(std::string_view key) const override { return p_.headers.metadata(key); }
   void visit_metadata(const std::function<void(std::string_view, std::string_view)>& visit) const override;
   std::string_view peer() const override { return p_.peer; }
+  std::uint64_t connection_id() const override { return p_.connection_id; }
   const net::TlsPeer* tls_peer() const override { return p_.certified ? p_.tls.get() : nullptr; }
   const net::TlsPeer* connection_tls() const override { return p_.tls.get(); }
   std::optional<base::Instant> deadline() const override { return deadline_; }
@@ -83,6 +85,10 @@ class GatewayCall final : public net::GrpcCall, private net::Timer {
   std::size_t pending_send_bytes() const override { return attached_ ? response_.pending_bytes() + waiting_bytes_ : 0; }
   void set_on_writable(std::size_t low_water, std::move_only_function<void()> callback) override;
   void pause_receiving(bool paused) override;
+  /// An HTTP/1.1 client that gives up only closes its connection, and the queue must hear of that.
+  void set_queued(bool queued) override {
+    if (queued && attached_) exchange_->close_at_end_of_input();
+  }
   void arm(net::Timer& timer, base::Instant due) override { thread_.arm(timer, due); }
 
  private:

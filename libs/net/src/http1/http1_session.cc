@@ -111,7 +111,8 @@ void Http1Session::begin_body() {
   waiting_since_ = host_.now();
   received_at_look_ = 0;
   host_.check_at(waiting_since_ + limits_.stalled_message_timeout);
-  receive_share_.ask(*this, parser_->body_size());
+  // A short request, such as a lease renewal, must not wait behind large ones. It takes no more memory than a header.
+  if (parser_->body_size() > kReadForHeader) receive_share_.ask(*this, parser_->body_size());
   if (!parser_->expects_continue()) return;
   out_.append("HTTP/1.1 100 Continue\r\n\r\n");
   host_.mark_dirty();
@@ -124,6 +125,7 @@ void Http1Session::dispatch() {
   HttpRequest request = parser_->take();
   request.peer = host_.peer();
   request.tls = host_.tls_peer();
+  request.connection_id = host_.connection_id();
   chunked_ = false;
   parser_ = std::make_unique<Http1Parser>(limits_.max_http1_header, limits_.max_http1_body);
   if (!split_target(request)) return refuse(400, {});
@@ -148,6 +150,7 @@ bool Http1Session::begin_upload() {
   HttpRequest request = parser_->take();
   request.peer = host_.peer();
   request.tls = host_.tls_peer();
+  request.connection_id = host_.connection_id();
   HttpExchangePtr exchange(exchange_ = new Exchange(*this, thread_, server_, std::move(request)));
   upload_ = server_.begin_upload(*handler, std::move(exchange));
   if (!uploading_) {

@@ -42,6 +42,7 @@ void Http2Call::attach(Http2Session& session, std::int32_t stream_id) {
   attached_ = true;
   stream_id_ = stream_id;
   peer_ = session.peer();
+  connection_id_ = session.connection_id();
   tls_peer_ = session.tls_peer();
   started_at_ = message_since_ = session.now();
   session.add_call(*this);

@@ -93,6 +93,7 @@ class Http2Call final : public GrpcCall, private Timer, private ReceiveGrant {
   std::string_view metadata(std::string_view key) const override;
   void visit_metadata(const std::function<void(std::string_view, std::string_view)>& visit) const override;
   std::string_view peer() const override { return peer_; }
+  std::uint64_t connection_id() const override { return connection_id_; }
   const TlsPeer* tls_peer() const override { return tls_peer_.get(); }
   std::optional<base::Instant> deadline() const override { return deadline_; }
   base::Instant started_at() const override { return started_at_; }
@@ -110,6 +111,7 @@ class Http2Call final : public GrpcCall, private Timer, private ReceiveGrant {
   std::size_t pending_send_bytes() const override { return pending_; }
   void set_on_writable(std::size_t low_water, std::move_only_function<void()> callback) override;
   void pause_receiving(bool paused) override;
+  void set_queued(bool queued) override;
   void arm(Timer& timer, base::Instant due) override;
 
  private:
@@ -127,6 +129,9 @@ class Http2Call final : public GrpcCall, private Timer, private ReceiveGrant {
   /// of a message while others wait for memory. Otherwise, the call ends.
   static constexpr std::size_t kLeastProgress = 4096;
 
+  /// A message up to this size, such as a lease renewal, is never refused because large ones wait for memory.
+  static constexpr std::size_t kShortMessage = 1024;
+
   struct Header {
     std::uint32_t name_at, name_size, value_at, value_size;
   };
@@ -135,6 +140,7 @@ class Http2Call final : public GrpcCall, private Timer, private ReceiveGrant {
   void on_unreferenced() override;
   void on_timer() override;
   void on_granted() override;
+  bool is_late() const override;
   /// From now on, the call may hold a message that arrives in parts.
   void on_receive_begun();
 
@@ -176,6 +182,7 @@ class Http2Call final : public GrpcCall, private Timer, private ReceiveGrant {
   std::int32_t stream_id_ = 0;
   const GrpcMethod* method_ = nullptr;
   std::string peer_;
+  std::uint64_t connection_id_ = 0;
   std::shared_ptr<const TlsPeer> tls_peer_;
   base::Instant started_at_{};
   std::optional<base::Instant> deadline_;
@@ -206,6 +213,7 @@ class Http2Call final : public GrpcCall, private Timer, private ReceiveGrant {
   bool remote_closed_ = false;
   bool end_handled_ = false;
   bool receive_paused_ = false;
+  bool queued_ = false;  // the request counts as queued in the ReceiveShare
   // The first bytes of a unary call's message, for GrpcObserver::on_slow().
   std::array<char, 128> request_head_;
   std::uint32_t request_bytes_ = 0;

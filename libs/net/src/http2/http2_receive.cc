@@ -113,6 +113,7 @@ void Http2Call::feed(std::string_view bytes) {
       settle_receive_budget();
       deliver(part_);
       part_.clear();
+      if (queued_) std::string().swap(part_);
     }
   }
   if (!attached_) return;
@@ -210,7 +211,7 @@ void Http2Call::give_window_back(std::size_t bytes) {
   window_owed_ += bytes;
   thread_.waiting_bytes += bytes;
   // Hundreds of honest clients may send a large message at the same time, and each has one window of it here.
-  if (thread_.waiting_bytes > session_->limits().receive_budget_per_thread * 3 / 2) {
+  if (message_size_ > kShortMessage && thread_.waiting_bytes > session_->receive_share().max_waiting_bytes()) {
     discard_input_ = true;
     settle_receive_budget();
     session_->reset(stream_id_, NGHTTP2_REFUSED_STREAM);
@@ -231,7 +232,18 @@ void Http2Call::on_granted() {
   if (attached_ && granted()) on_receive_begun();
 }
 
+bool Http2Call::is_late() const { return deadline_ && *deadline_ - thread_.io().now() < thread_.io().now() - started_at_; }
+
+void Http2Call::set_queued(bool queued) {
+  // Flow control cannot hold back a message that fits into the initial window of its stream.
+  if (queued && (done() || request_bytes_ <= session_->limits().stream_window)) return;
+  if (std::exchange(queued_, queued) == queued || session_ == nullptr) return;
+  if (queued) session_->receive_share().add_queued(request_bytes_);
+  else session_->receive_share().remove_queued(request_bytes_);
+}
+
 void Http2Call::settle_receive_budget() {
+  set_queued(false);
   if (session_ == nullptr || (!granted() && !waiting())) return;
   const bool waited = waiting();
   session_->receive_share().release(*this);

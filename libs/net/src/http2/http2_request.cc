@@ -56,6 +56,7 @@ Http2Request::~Http2Request() {
 void Http2Request::begin(Head head) {
   request_.peer = session_.peer();
   request_.tls = session_.tls_peer();
+  request_.connection_id = session_.connection_id();
   count_request_memory();
   if (head.too_large) return refuse(431);
   if (!session_.held_requests().has_room()) return refuse(503, ": too many requests are open");
@@ -104,7 +105,7 @@ void Http2Request::give_window_back(std::size_t bytes) {
   if (!waiting()) return session_.consume(stream_id_, bytes);
   window_owed_ += bytes;
   thread_.waiting_bytes += bytes;
-  if (thread_.waiting_bytes > session_.limits().receive_budget_per_thread * 3 / 2) {
+  if (thread_.waiting_bytes > session_.receive_share().max_waiting_bytes()) {
     stop_receiving();
     session_.reset(stream_id_, NGHTTP2_REFUSED_STREAM);
   }

@@ -56,6 +56,7 @@ class Http2Session final : public Session {
   bool streams_crowded() const { return !unread_streams_.has_room(); }
   base::Instant now() const { return host_.now(); }
   std::string_view peer() const { return host_.peer(); }
+  std::uint64_t connection_id() const { return host_.connection_id(); }
   std::shared_ptr<const TlsPeer> tls_peer() const { return host_.tls_peer(); }
   /// Sends HEADERS that end the stream, for a response without messages.
   void submit_trailers_only(Http2Call& call, unsigned http_status, const Status& status);

@@ -2,7 +2,9 @@
 
 #include <sys/uio.h>
 
+#include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -70,6 +72,12 @@ class SessionHost {
   virtual void report_closing(Guard /*guard*/) {}
   /// The session reads more slowly, because its client cancels too many calls.
   virtual void report_slowing() {}
+  /// See GrpcCall::connection_id().
+  std::uint64_t connection_id() const { return connection_id_; }
+
+ private:
+  static inline std::atomic<std::uint64_t> last_connection_id_{0};
+  std::uint64_t connection_id_ = ++last_connection_id_;
 };
 
 }  // namespace etcdpp::net

@@ -76,6 +76,8 @@ class GrpcCall {
   /// The address of the client: "127.0.0.1:51234", "[::1]:51234", or "@" on a unix socket. It is valid as long as the
   /// call.
   virtual std::string_view peer() const = 0;
+  /// Identifies the client's connection within this process. An id is never reused. 0 means that there is no connection.
+  virtual std::uint64_t connection_id() const { return 0; }
   /// Null unless the call has come over its own connection with TLS. A call of the JSON gateway has the identity of a
   /// certificate only by Gateway::pass_on_certificates(). The result is valid as long as the call.
   virtual const TlsPeer* tls_peer() const { return nullptr; }
@@ -127,6 +129,9 @@ class GrpcCall {
   virtual void set_on_writable(std::size_t low_water, std::move_only_function<void()> callback) = 0;
   /// While receiving is paused, no messages of this call are delivered. Its window closes, so the client stops sending.
   virtual void pause_receiving(bool paused) = 0;
+  /// Tells whether the request of a unary call waits in a queue of the server. Meanwhile, a large request counts against
+  /// the receive budget of its connection, so flow control holds further large ones back at the client.
+  virtual void set_queued(bool /*queued*/) {}
 
   /// Sets a timer of the call's thread, or changes its time. Use it for limits that must end a call whose client does
   /// nothing.

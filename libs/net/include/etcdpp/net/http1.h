@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -31,6 +32,7 @@ struct HttpRequest {
   std::string body;
   std::string peer;     // "127.0.0.1:51234"
   std::shared_ptr<const TlsPeer> tls{};  // null without TLS
+  std::uint64_t connection_id = 0;       // see GrpcCall::connection_id()
 
   /// The first value of this header, or empty.
   std::string_view header(std::string_view name) const;

@@ -100,8 +100,8 @@ class IoThread final : public Executor {
   /// Destroys `object` at the end of this turn, when no event can refer to it any more.
   void retire(std::unique_ptr<FdHandler> object) { retired_.push_back(std::move(object)); }
 
-  /// Stops reading from the sockets of this thread. The server does this while the raft inbox is a quarter full or
-  /// more. The windows of HTTP/2 and TCP then close, and clients wait. Writing, timers and tasks continue. Pauses nest:
+  /// Stops reading from the sockets of this thread. This affects all clients, including health probes.
+  /// The windows of HTTP/2 and TCP then close, and clients wait. Writing, timers and tasks continue. Pauses nest:
   /// each pause_reading() needs its own resume_reading(). Call both only in this thread.
   void pause_reading();
   void resume_reading();

@@ -49,6 +49,7 @@ class WitnessedCall final : public net::GrpcCall, private net::Timer {
     call_->visit_metadata(visit);
   }
   std::string_view peer() const override { return call_->peer(); }
+  std::uint64_t connection_id() const override { return call_->connection_id(); }
   const net::TlsPeer* tls_peer() const override { return call_->tls_peer(); }
   const net::TlsPeer* connection_tls() const override { return call_->connection_tls(); }
   std::optional<base::Instant> deadline() const override { return call_->deadline(); }
@@ -65,6 +66,7 @@ class WitnessedCall final : public net::GrpcCall, private net::Timer {
     call_->set_on_writable(low_water, std::move(callback));
   }
   void pause_receiving(bool paused) override { call_->pause_receiving(paused); }
+  void set_queued(bool queued) override { call_->set_queued(queued); }
   void arm(net::Timer& timer, base::Instant due) override { call_->arm(timer, due); }
 
  private:

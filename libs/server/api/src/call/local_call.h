@@ -48,6 +48,7 @@ class LocalCall final : public net::GrpcCall {
   std::string_view metadata(std::string_view) const override { return {}; }
   void visit_metadata(const std::function<void(std::string_view, std::string_view)>&) const override {}
   std::string_view peer() const override { return origin_.address; }
+  std::uint64_t connection_id() const override { return origin_.write_options.connection; }
   const net::TlsPeer* connection_tls() const override { return &origin_.tls; }
   std::optional<base::Instant> deadline() const override { return std::nullopt; }
   base::Instant started_at() const override { return started_at_; }

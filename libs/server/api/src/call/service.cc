@@ -66,7 +66,7 @@ void Service::propose_then(net::CallRef call, const Caller& caller, RequestField
         if (!applied && applied.error().code == raft::Errc::kInboxFull) applied = base::Error(Errc::kTooManyRequests);
         then(*call, std::move(applied));
       },
-      home, caller.patience());
+      home, caller.write_options().patience);
 }
 
 bool Service::disks_take_puts(const Storage& storage) const {

@@ -51,7 +51,7 @@ void Operation::send(etcdserverpb::TxnRequest request, Done<etcdserverpb::TxnRes
 }
 
 void Operation::attempt() {
-  origin_.patience = on_late_ ? kOperationPatience : base::Duration{};
+  origin_.write_options.patience = on_late_ ? kOperationPatience : base::Duration{};
   if (on_late_) {
     ++awaited_;
     term_of_attempt_ = operations_.member_.term;

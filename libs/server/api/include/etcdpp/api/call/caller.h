@@ -5,7 +5,7 @@
 #include <utility>
 
 #include <etcdpp/auth/state.h>
-#include <etcdpp/base/clock.h>
+#include <etcdpp/member/loops/write_options.h>
 #include <etcdpp/net/grpc_call.h>
 
 namespace etcdpp::server {
@@ -41,8 +41,8 @@ class Caller {
   /// The same user, for requests that the member makes for it later (LocalClient). They are judged by the rights that
   /// the user has then, even if its token has expired meanwhile. Use it only after a request of this caller has passed.
   Caller lasting() const { return known() ? Caller(Proof::kEarlierCall, user_, revision_) : *this; }
-  /// That of the Origin, for a write of a LocalClient. Otherwise it is zero.
-  base::Duration patience() const { return patience_; }
+  /// Those of the Origin, for a write of a LocalClient. Otherwise, the defaults.
+  const WriteOptions& write_options() const { return write_options_; }
 
  private:
   friend class Gate;
@@ -52,7 +52,7 @@ class Caller {
 
   std::string user_;
   std::uint64_t revision_ = 0;
-  base::Duration patience_{};
+  WriteOptions write_options_;
   Proof proof_ = Proof::kNone;
 };
 
@@ -60,13 +60,13 @@ class Caller {
 struct Origin {
   static Origin of(const net::GrpcCall& call, Caller caller) {
     const net::TlsPeer* const tls = call.connection_tls();
-    return {std::move(caller), std::string(call.peer()), tls ? *tls : net::TlsPeer()};
+    return {std::move(caller), std::string(call.peer()), tls ? *tls : net::TlsPeer(), {.connection = call.connection_id()}};
   }
 
   Caller caller;
   std::string address;
   net::TlsPeer tls;
-  base::Duration patience{};  ///< See Proposer::Patience.
+  WriteOptions write_options{};
 };
 
 }  // namespace etcdpp::server

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include <etcdpp/base/clock.h>
+
+namespace etcdpp::server {
+
+/// Set to true when nobody wants a write any more. If the write still waits for admission, it is then never proposed,
+/// and fails with kContextCanceled. A write that was already proposed is not affected. Threads: any.
+using AbandonedFlag = std::shared_ptr<std::atomic<bool>>;
+
+/// What the Proposer needs to know about the sender of a write.
+struct WriteOptions {
+  /// See net::GrpcCall::connection_id().
+  std::uint64_t connection = 0;
+  /// When the client stops waiting. The member's request timeout applies too.
+  base::Instant deadline = base::Instant::max();
+  /// A proposal may be applied after its time limit, or after its leader was given up. A sender that must hear of that
+  /// waits for this long instead, even if the proposal is lost. The proposal itself has the usual time limit.
+  base::Duration patience{};
+  /// The member cleans up after a client. Such a write does not wait for admission, and is not refused for load.
+  bool cleanup = false;
+  /// If it is null, a write that has to wait gets a new flag (QueuedWrite).
+  AbandonedFlag abandoned = nullptr;
+};
+
+/// The sender's handle of a write that waits for admission. Threads: the home executor of the write.
+struct QueuedWrite {
+  AbandonedFlag abandoned;
+  /// If set, this runs once when the write has left the queue, and says whether the write went on to raft.
+  std::move_only_function<void(bool admitted)> on_dequeued;
+};
+
+}  // namespace etcdpp::server
