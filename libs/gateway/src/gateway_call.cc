@@ -279,7 +279,7 @@ void GatewayCall::end_call(net::Status status) {
   observer->on_handled(p_.method, status_.code, elapsed, thread_.index());
   if (observer->on_ended) observer->on_ended(*this, status_);
   if (elapsed > observer->slow_after && p_.method.kind == net::MethodKind::kUnary)
-    observer->on_slow({p_.method, p_.peer, elapsed, request_head_, request_bytes_, sent_bytes_});
+    observer->on_slow({p_.method, p_.peer, elapsed, request_head_, request_bytes_, sent_bytes_, item_count()});
 }
 
 void GatewayCall::abort(net::Status status) {

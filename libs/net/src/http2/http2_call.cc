@@ -111,6 +111,7 @@ void Http2Call::reset_for_pool() {
   failure_.reset();
   request_bytes_ = 0;
   sent_bytes_ = 0;
+  set_item_count(0);
   headers_sent_ = trailers_sent_ = data_waiting_ = after_fill_queued_ = finish_requested_ = cancelled_ = false;
   status_ = {};
   low_water_ = 0;
@@ -339,7 +340,7 @@ void Http2Call::end_call(StatusCode code, std::string_view message) {
     if (observer->on_ended) observer->on_ended(*this, status_);
     if (elapsed > observer->slow_after && method_->kind == MethodKind::kUnary)
       observer->on_slow({*method_, peer_, elapsed, std::string_view(request_head_.data(), std::min<std::size_t>(request_bytes_, request_head_.size())),
-                         request_bytes_, sent_bytes_});
+                         request_bytes_, sent_bytes_, item_count()});
   }
   if (!attached_) return;
   if (out_.empty()) {

@@ -189,6 +189,15 @@ std::uint64_t LongAnswer::length(std::string header) {
   return measures_.front().size;
 }
 
+std::int64_t LongAnswer::item_count() const {
+  const AnswerPart& whole = parts_.front();
+  if (whole.kind == Kind::kRange) return measures_.front().count;
+  if (whole.kind != Kind::kTxn) return whole.deleted;
+  std::int64_t operations = 0;
+  for (std::size_t at = 1; at < whole.end; at = std::max<std::size_t>(at + 1, parts_[at].end)) ++operations;
+  return operations;
+}
+
 void LongAnswer::append_head(std::size_t at, std::string& out) const {
   const AnswerPart& part = parts_[at];
   if (at == 0) {

@@ -137,6 +137,11 @@ class GrpcCall {
   /// nothing.
   virtual void arm(Timer& timer, base::Instant due) = 0;
 
+  /// Records how many items the call has handled, for SlowCall. The method decides what an item is. Call it before
+  /// finish().
+  virtual void set_item_count(std::int64_t count) { item_count_ = count; }
+  std::int64_t item_count() const { return item_count_; }
+
   /// Creates another reference to this call. Only in its thread.
   CallRef ref();
 
@@ -152,6 +157,7 @@ class GrpcCall {
   friend class CallRef;
   void release();
   std::uint32_t references_ = 0;  // only in the call's thread
+  std::int64_t item_count_ = 0;
 };
 
 /// Keeps a GrpcCall alive. You can move a CallRef to any thread and destroy it there; the destructor then posts the

@@ -44,6 +44,7 @@ struct SlowCall {
   std::string_view request_head;  ///< the first bytes of the message
   std::size_t request_bytes;
   std::uint64_t response_bytes;
+  std::int64_t item_count = 0;  ///< see GrpcCall::set_item_count()
 };
 
 /// Counts calls, for the metrics grpc_server_*. The functions run for each call, in several I/O threads at the same

@@ -55,6 +55,7 @@ class WitnessedCall final : public net::GrpcCall, private net::Timer {
   std::optional<base::Instant> deadline() const override { return call_->deadline(); }
   base::Instant started_at() const override { return call_->started_at(); }
   net::Executor& executor() const override { return call_->executor(); }
+  void set_item_count(std::int64_t count) override { call_->set_item_count(count); }
   void resume_producer() override { call_->resume_producer(); }
   bool done() const override { return call_->done(); }
   bool cancelled() const override { return call_->cancelled(); }

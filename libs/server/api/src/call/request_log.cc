@@ -87,16 +87,18 @@ std::string request_text(const Descriptor& type, std::string_view head, std::siz
 void log_request(const net::SlowCall& call, const base::Clock& clock, base::Logger& logger) {
   const std::int64_t begun = clock.wall_milliseconds() - std::chrono::duration_cast<std::chrono::milliseconds>(call.elapsed).count();
   const Descriptor* type = shown_type(call.method.path);
-  const bool put = call.method.name == "Put";
+  const bool txn = call.method.name == "Txn";
+  const std::int64_t operations = txn ? call.item_count : std::int64_t{call.method.name == "Put"};
+  const std::int64_t keys = txn ? 0 : call.item_count;
   const auto write = [&](base::LogLevel level) {
     logger.write(level, {}, "request stats",
                  {{"start time", wall_time(begun)},
                   {"time spent", config::go_duration(call.elapsed)},
                   {"remote", call.peer},
                   {"response type", call.method.path},
-                  {"request count", type ? (put ? 1 : 0) : -1},
+                  {"request count", type ? operations : -1},
                   {"request size", type ? static_cast<std::int64_t>(call.request_bytes) : -1},
-                  {"response count", type ? 0 : -1},
+                  {"response count", type ? keys : -1},
                   {"response size", type ? static_cast<std::int64_t>(call.response_bytes) : -1},
                   {"request content", type ? request_text(*type, call.request_head, call.request_bytes) : std::string()}},
                  std::source_location::current());

@@ -26,6 +26,9 @@ namespace {
 /// Shorter transactions are decoded before their operations are counted.
 constexpr std::size_t kManyOperations = 16 * 1024;
 
+std::int64_t item_count_of(const etcdserverpb::DeleteRangeResponse& response) { return response.deleted(); }
+std::int64_t item_count_of(const etcdserverpb::TxnResponse& response) { return response.responses_size(); }
+
 }  // namespace
 
 void KvService::add_methods() {
@@ -75,6 +78,7 @@ void KvService::answer_range(net::GrpcCall& call, const Caller& caller, const et
   std::string bytes;
   append_header(selection->current_revision, bytes);
   append_selection(*selection, bytes);
+  call.set_item_count(selection->count);
   call.reply(std::move(bytes));
 }
 
@@ -190,6 +194,7 @@ void KvService::propose_and_read(net::CallRef call, const Caller& caller, Reques
       return LongReply::start(shared_, answered, std::move(*applied->unread), {.header = header_writer(), .applied = true, .memory = std::move(memory)});
     auto& response = static_cast<Response&>(**applied);
     complete(*response.mutable_header());
+    answered.set_item_count(item_count_of(response));
     reply(answered, response);
   });
 }
@@ -210,6 +215,7 @@ void KvService::answer_txn(net::GrpcCall& call, const Caller& caller, const etcd
   }
   basics_.metrics.count({.ranges = static_cast<std::uint64_t>(response.responses_size())});
   complete(*response.mutable_header());
+  call.set_item_count(item_count_of(response));
   reply(call, response);
 }
 

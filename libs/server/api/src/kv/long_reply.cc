@@ -161,6 +161,7 @@ void LongReply::send() {
   const auto begun = reader ? append(*reader, first) : base::Result<>(reader.error());
   if (!begun) return ready(begun);
   how_.count(true);
+  call_->set_item_count(answer_->item_count());
   if (answer_->done()) {
     call_->reply(std::move(first));
     return end();

@@ -39,6 +39,7 @@ void send_in_one_piece(const Basics& basics, net::GrpcCall& call, mvcc::RangeCur
 void send_measured(RangeShared& shared, net::GrpcCall& call, mvcc::RangeCursor cursor, const mvcc::RangeReader& reader,
                    const RangeReply& reply) {
   count_range(shared.basics, reply, true);
+  call.set_item_count(cursor.answer().count);
   std::string head, tail;
   reply.header(cursor.answer().current_revision, head);
   if (cursor.total_bytes() < kWorthStreaming) return send_in_one_piece(shared.basics, call, cursor, reader, std::move(head));
@@ -114,6 +115,7 @@ void answer_selected(RangeShared& shared, net::GrpcCall& call, const RangeReques
     if (const auto added = selector.append_next(reader, bytes); !added) return refuse(shared.basics, call, reply, added.error());
   append_range_end(selector.more(), cursor.answer().count, bytes);
   count_range(shared.basics, reply, true);
+  call.set_item_count(cursor.answer().count);
   call.reply(reply.as_chunk ? chunk_frame(bytes.size()) + bytes : std::move(bytes));
 }
 

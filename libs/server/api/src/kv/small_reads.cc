@@ -59,6 +59,7 @@ std::size_t SmallReads::answer(std::span<Read> reads) {
     if (answers[i]) {
       call->reply(*std::move(answers[i]));
     } else {
+      call->set_item_count(0);
       refuse_range(shared_.basics, *call, answers[i].error());
     }
   }
@@ -85,6 +86,7 @@ std::size_t SmallReads::read_keys(const mvcc::RangeReader& reader, std::string_v
     bytes += header;
     if (*found) append_encoded_row(**found, bytes);
     append_range_end(false, *found ? 1 : 0, bytes);
+    reads[i].call->set_item_count(*found ? 1 : 0);
   }
   return i;
 }
@@ -109,7 +111,9 @@ void SmallReads::answer_large(net::GrpcCall& call, const Read& read, base::Insta
 base::Result<std::string> SmallReads::count(const mvcc::RangeReader& reader, std::string_view header, const Read& read) {
   ETCDPP_ASSIGN(const std::int64_t at, reader.resolve(read.revision));
   std::string bytes(header);
-  append_range_end(false, reader.view().index.count(mvcc::KeyRange::of(read.key, read.range_end), at), bytes);
+  const std::int64_t keys = reader.view().index.count(mvcc::KeyRange::of(read.key, read.range_end), at);
+  append_range_end(false, keys, bytes);
+  read.call->set_item_count(keys);
   return bytes;
 }
 

@@ -70,6 +70,8 @@ class LongAnswer {
   std::int64_t pinned_revision() const { return unread_.pin.revision(); }
   /// The revision for the header.
   std::int64_t revision() const { return parts_.front().revision; }
+  /// After measure(): the `count` of a Range, the keys that a DeleteRange has deleted, or the operations of a Txn.
+  std::int64_t item_count() const;
 
   /// The size of the response message. `header` is its first field in encoded form.
   std::uint64_t length(std::string header);

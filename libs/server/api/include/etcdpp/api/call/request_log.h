@@ -12,7 +12,8 @@
 namespace etcdpp::server {
 
 /// Logs "request stats" for a unary call that took longer than --warning-unary-request-duration. At level debug, it
-/// logs every call.
+/// logs every call. As in etcd, "response count" is the `count` of a Range or the number of deleted keys, and "request
+/// count" is the number of operations that a Txn has run. The services report them with GrpcCall::set_item_count().
 void log_request(const net::SlowCall& call, const base::Clock& clock, base::Logger& logger);
 
 /// The fields of a message as text, from its first bytes: `key:"a" value_size:3`. Values are secret, so only their size
