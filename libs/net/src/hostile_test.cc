@@ -157,6 +157,19 @@ TEST_CASE("hostile: a PING for all data that came is no flood") {
   }
 }
 
+TEST_CASE("hostile: the GOAWAY of Go's client is a clean close, but one on a stream is not") {
+  HostileServer server;
+  server.start();
+  const auto answer_to = [&](std::uint8_t stream, std::string_view last_stream) {
+    TestSocket socket(server.port());
+    socket.send(http2_hello() + http2_frame(7, 0, stream, std::string(last_stream) + std::string(4, '\0')));
+    return goaway_of(socket.receive_all(60'000));
+  };
+  CHECK(answer_to(0, {"\0\0\0\1", 4}) == "0");
+  CHECK(answer_to(0, "\x7f\xff\xff\xff") == "0");  // from a client that has made no call
+  CHECK(answer_to(1, {"\0\0\0\1", 4}).starts_with("1"));
+}
+
 TEST_CASE("hostile: floods of PING, SETTINGS, PRIORITY and empty DATA meet GOAWAY") {
   HostileServer server;
   server.limits.control_burst = 300;

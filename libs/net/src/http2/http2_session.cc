@@ -182,6 +182,13 @@ struct Http2Callbacks {
     return 0;
   }
 
+  /// Go's gRPC client closes with a GOAWAY that names its own last stream, where RFC 9113 wants one of the server's.
+  /// nghttp2 is about to end the session with PROTOCOL_ERROR for that, unless the session has been ended already.
+  static int on_invalid_frame(nghttp2_session* session, const nghttp2_frame* frame, int, void*) {
+    const bool clean_close = frame->hd.type == NGHTTP2_GOAWAY && frame->hd.stream_id == 0 && frame->goaway.error_code == NGHTTP2_NO_ERROR;
+    return clean_close ? nghttp2_session_terminate_session(session, NGHTTP2_NO_ERROR) : 0;
+  }
+
   static int on_data_chunk(nghttp2_session* session, std::uint8_t, std::int32_t stream, const std::uint8_t* data, std::size_t size,
                            void* user) {
     Http2Session& s = self(user);
@@ -285,6 +292,7 @@ struct Http2Callbacks {
     nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, on_begin_headers);
     nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
     nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame_recv);
+    nghttp2_session_callbacks_set_on_invalid_frame_recv_callback(callbacks, on_invalid_frame);
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data_chunk);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_stream_close);
     nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, on_frame_sent);
