@@ -17,8 +17,9 @@ void Directory::update_peer(raft::NodeId id, std::vector<std::string> urls) {
 
 void Directory::remove_peer(raft::NodeId id) {
   remotes_.erase(id);
-  if (peers_.erase(id) == 0) return;
-  context_.ledger.change(id, [](PeerNumbers& numbers) { numbers.member = false; });
+  const bool was_peer = peers_.erase(id) != 0;
+  context_.ledger.remove(id);
+  if (!was_peer) return;
   context_.logger.info("removed remote peer", {{"local-member-id", base::hex(context_.options.id)}, {"removed-remote-peer-id", base::hex(id)}});
 }
 

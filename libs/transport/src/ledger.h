@@ -12,10 +12,14 @@ namespace etcdpp::transport {
 /// The numbers of all peers. The I/O thread writes them, and any thread may read them.
 class Ledger {
  public:
-  /// The numbers of a member that leaves remain, because counters never go backwards.
   void add(raft::NodeId id) {
     const std::lock_guard lock(mutex_);
     peers_[id].id = id;
+  }
+  /// The ID of a removed member is never used again, so its series end here.
+  void remove(raft::NodeId id) {
+    const std::lock_guard lock(mutex_);
+    peers_.erase(id);
   }
   /// All ids that were never added share one row, so that strangers cannot fill the memory.
   template <typename Change>

@@ -49,7 +49,7 @@ struct PeerNumbers {
   static constexpr base::Duration kFirstRoundTripBucket = std::chrono::microseconds(100);
 
   raft::NodeId id = raft::kNone;  ///< kNone stands for all unknown senders; only their failures have a meaning
-  bool member = false;            ///< false before it is added to the cluster, and after its removal
+  bool member = false;            ///< false before it is added to the cluster
   std::optional<base::Instant> active_since{};  ///< empty while no messages pass; if set, etcd_network_active_peers counts the peer
   std::uint64_t times_disconnected = 0;
   std::uint64_t sent_bytes = 0;  ///< of messages, without HTTP
