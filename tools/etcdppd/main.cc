@@ -201,6 +201,7 @@ int main(int argc, char** argv) {
             },
         .finding = restart.inherited_finding(),
         .on_repair = [&] { restart.repairs(); },
+        .release = release(),
     });
     if (!result) {
       // After a line of level fatal, Bitnami's start script deletes the data directory. etcd can still use this one.

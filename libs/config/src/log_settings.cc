@@ -7,13 +7,14 @@
 
 namespace etcdpp::config {
 
-void log_settings(const Config& c, bool initialized, base::Logger& logger) {
+void log_settings(const Config& c, bool initialized, base::Logger& logger, std::string_view release) {
   const auto text = [](base::Duration d) { return go_duration(d); };
   const auto retention = c.parsed_auto_compaction_retention();
   const base::Duration kept = retention ? *retention : base::Duration{};
   // The fields and their order are those of etcd, without the fields about Go.
   logger.info("starting an etcd server",
               {{"etcd-version", kEtcdVersion},
+               {"git-sha", "etcdpp-" + std::string(release)},
                {"max-cpu-set", base::usable_processors()},
                {"max-cpu-available", std::thread::hardware_concurrency()},
                {"member-initialized", initialized},

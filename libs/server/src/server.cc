@@ -249,7 +249,7 @@ base::Result<> Server::Running::start(Options options) {
   const std::optional<repair::Finding> retired = find_retired_files(config_, options.env);
   if (retired) options.finding = encode_finding(*retired);
   bool existed = retired || has_member(config_, options.env);
-  config::log_settings(config_, existed, logger_);
+  config::log_settings(config_, existed, logger_, options.release);
   check_permissions(config_.effective_data_dir(), logger_);
   ETCDPP_ASSIGN(keyring_, step("failed to create token provider", Keyring::open(config_, options.env, options.clock, logger_)));
   ETCDPP_TRY(open_audit_log(options.clock));
@@ -281,6 +281,9 @@ base::Result<> Server::Running::start(Options options) {
   if (network_) repairs_->add_endpoint(network_->http());
   ETCDPP_TRY(guard_restore(options));
   add_services(seed);
+  metrics_page_->add([release = options.release](Families& families) {
+    families.gauge("etcdpp_build_info", "Always 1. The label is the release of etcdpp that this member runs.", 1, {{"version", release}});
+  });
   add_repairs(env, existed);
   add_archive(env, std::move(archive));
   threads_ = std::make_unique<Threads>(*member_, io_, core_, *watch_, readers_, archiver_.get(), [this, &env] { renew_self_signed(config_, env, logger_); });

@@ -223,7 +223,7 @@ struct Config {
 
 /// Logs the line "starting an etcd server", which contains every setting that is in force, under etcd's names.
 /// `initialized` says whether the data directory already has a member.
-void log_settings(const Config& config, bool initialized, base::Logger& logger);
+void log_settings(const Config& config, bool initialized, base::Logger& logger, std::string_view release = "unknown");
 
 /// Which settings the operator has set explicitly. Only those that matter to validate() are listed.
 struct Given {

@@ -62,6 +62,8 @@ class Server {
     std::string finding = {};
     /// Called within start() when a repair begins.
     std::function<void()> on_repair = {};
+    /// The release of the program, for the log and the metric etcdpp_build_info.
+    std::string release = "unknown";
   };
   /// Opens the data directory, repairs it if need be, binds the listeners and starts the member. It serves clients as soon as it has published
   /// itself through the log. The error is a single line that says what to do.
