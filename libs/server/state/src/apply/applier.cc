@@ -72,12 +72,15 @@ Applied Applier::apply(const InternalRaftRequest& request, std::uint64_t entry_i
   if (!success) state_.logger.warn("failed to apply request", {{"request", name_of(kind)}, {"error", applied.response.error().message()}, {"index", entry_index}});
   if (took > state_.warning_apply_duration) {
     state_.metrics.slow_applies.add();
+    // There is no message if nobody waits for it here, or if a reader builds it later.
+    std::string response = applied.response ? std::string() : applied.response.error().message();
+    if (applied.response && *applied.response) response = fmt::format("size:{}", (*applied.response)->ByteSizeLong());
     state_.logger.warn("apply request took too long",
                        {{"took", config::go_duration(took)},
                         {"expected-duration", config::go_duration(state_.warning_apply_duration)},
                         {"prefix", ""},
                         {"request", fmt::format("{} size:{}", name_of(kind), request.ByteSizeLong())},
-                        {"response", success ? std::string() : applied.response.error().message()},
+                        {"response", response},
                         {"index", entry_index}});
   }
   return applied;
