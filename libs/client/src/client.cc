@@ -39,9 +39,7 @@ base::Result<> run(Connections& connections, const Options& options, CallOptions
     const auto patience = deadline_of(how.connect_timeout);
     const auto connected = connections.wait_connected(patience && (!deadline || *patience < *deadline) ? patience : deadline);
     if (!connected) {
-      if (is_status(connected.error()))
-        warn(options, connections.all[connections.preferred]->endpoint().address, method, attempt,
-             base::Error(StatusCode::kDeadlineExceeded, connections.why_unconnected()));
+      connections.warn_unconnected(options, method, attempt, connected.error());
       return connected.error();
     }
     Connection* connection = connected->get();

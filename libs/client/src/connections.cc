@@ -97,6 +97,7 @@ base::Result<std::shared_ptr<Connection>> Connections::wait_connected(std::optio
 
 base::Result<> Connections::diagnose(std::optional<Clock::time_point> deadline) {
   std::string found;
+  std::vector<std::string> obstacles;
   bool everywhere = true;
   for (const auto& dialer : all) {
     auto patience = kDiagnosisPatience;
@@ -105,25 +106,27 @@ base::Result<> Connections::diagnose(std::optional<Clock::time_point> deadline) 
     const bool possible = patience.count() > 0 && dialer->lookup_failure().empty() && (!has_connected_ || uses_tls(dialer->endpoint(), tls_));
     const auto obstacle = possible ? tls_obstacle(dialer->endpoint(), tls_, patience) : std::nullopt;
     if (obstacle) found += (found.empty() ? "" : "; ") + dialer->endpoint().address + ": " + *obstacle;
+    obstacles.push_back(obstacle.value_or(""));
     everywhere = everywhere && obstacle;
   }
   if (everywhere && !has_connected_) return base::Error(Errc::kHandshake, found);
   std::lock_guard lock(mutex_);
-  obstacles_ = std::move(found);
+  obstacles_ = std::move(obstacles);
   return {};
 }
 
-std::string Connections::why_unconnected() {
-  std::string causes;
+void Connections::warn_unconnected(const Options& options, const char* method, unsigned attempt, const base::Error& error) {
+  if (!options.logger || !is_status(error)) return;
+  std::vector<std::string> obstacles;
   {
     std::lock_guard lock(mutex_);
-    causes = obstacles_;
+    obstacles = obstacles_;
   }
-  for (const auto& dialer : all) {
-    const std::string failure = dialer->lookup_failure();
-    if (!failure.empty()) causes += (causes.empty() ? "" : "; ") + dialer->endpoint().address + ": " + failure;
-  }
-  return causes.empty() ? "no endpoint could be connected" : "no endpoint could be connected: " + causes;
+  obstacles.resize(all.size());
+  std::string causes = "no endpoint could be connected";
+  for (std::size_t i = 0; i < all.size(); ++i)
+    causes += (i == 0 ? ": " : "; ") + all[i]->endpoint().address + ": " + (obstacles[i].empty() ? all[i]->failure() : obstacles[i]);
+  warn(options, all[preferred]->endpoint().address, method, attempt, base::Error(StatusCode::kDeadlineExceeded, causes));
 }
 
 void Connections::avoid(const Connection& connection) {
@@ -143,7 +146,12 @@ base::Result<> Connections::authenticate(const Options& options, std::optional<C
   request.set_name(options.username);
   request.set_password(options.password);
   for (unsigned attempt = 1;; ++attempt) {
-    ETCDPP_ASSIGN(const auto connection, wait_connected(limit));
+    const auto connected = wait_connected(limit);
+    if (!connected) {
+      warn_unconnected(options, "/etcdserverpb.Auth/Authenticate", attempt - 1, connected.error());
+      return connected.error();
+    }
+    Connection* const connection = connected->get();
     grpc::ClientContext context;
     context.set_deadline(limit);
     etcdserverpb::AuthenticateResponse response;

@@ -30,8 +30,8 @@ struct Connections {
   /// `stop` is set (Errc::kClosed). All endpoints dial at the same time. If TLS fails with all of them, and none has ever
   /// been connected, waiting is useless, and the error is Errc::kHandshake.
   base::Result<std::shared_ptr<Connection>> wait_connected(std::optional<Clock::time_point> deadline, const std::atomic<bool>* stop = nullptr);
-  /// For the log, after wait_connected() has reached its deadline.
-  std::string why_unconnected();
+  /// If `error` of wait_connected() is its deadline, this logs why each endpoint has no connection.
+  void warn_unconnected(const Options& options, const char* method, unsigned attempt, const base::Error& error);
 
   /// The next call starts at the endpoint after this one.
   void avoid(const Connection& connection);
@@ -56,7 +56,7 @@ struct Connections {
   TlsOptions tls_;
   std::atomic<bool> has_connected_{false};
   std::mutex mutex_;
-  std::string obstacles_ ETCDPP_GUARDED_BY(mutex_);
+  std::vector<std::string> obstacles_ ETCDPP_GUARDED_BY(mutex_);  // what diagnose() has found for each endpoint
   std::string token_ ETCDPP_GUARDED_BY(mutex_);
   bool needs_no_token_ ETCDPP_GUARDED_BY(mutex_) = false;  // a server has said that authentication is off
   base::Random random_ ETCDPP_GUARDED_BY(mutex_){base::random_seed()};

@@ -3,6 +3,8 @@
 #include <thread>
 #include <utility>
 
+#include "dial_failure.h"
+
 namespace etcdpp::client {
 namespace {
 
@@ -60,6 +62,24 @@ std::string Dialer::lookup_failure() {
   const std::lock_guard lock(mutex_);
   if (lookup_.valid() && target_.name.empty() && target_.failure.empty()) return "the name server has not answered";
   return target_.failure;
+}
+
+std::string Dialer::failure() {
+  if (std::string unresolved = lookup_failure(); !unresolved.empty()) return unresolved;
+  std::shared_ptr<Connection> connection;
+  {
+    const std::lock_guard lock(mutex_);
+    connection = connection_;
+  }
+  if (connection && connection->channel->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_TRANSIENT_FAILURE) {
+    // gRPC reveals the cause only in the status of a call, which fails at once in this state.
+    grpc::ClientContext context;
+    context.set_deadline(Clock::now() + std::chrono::milliseconds(100));
+    etcdserverpb::StatusResponse response;
+    const auto status = std::get<etcdserverpb::Maintenance::Stub>(connection->stubs).Status(&context, {}, &response);
+    if (status.error_code() == grpc::StatusCode::UNAVAILABLE) return dial_failure_cause(status.error_message());
+  }
+  return "the server did not respond in time";
 }
 
 bool Dialer::refresh_target() {

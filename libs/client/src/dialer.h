@@ -55,6 +55,8 @@ class Dialer {
   void wait(const Progress& last, Clock::time_point until);
   /// Why the name has no address. It is empty if it has one.
   std::string lookup_failure();
+  /// Why there is no connection, such as "connection refused". It makes no new attempt to connect.
+  std::string failure();
 
  private:
   /// Returns whether `target_` is new. While `lookup_` is valid, `target_` is too old.

@@ -21,6 +21,8 @@ namespace pb = etcdserverpb;
 
 constexpr std::chrono::milliseconds kFirstPause{1};
 constexpr std::chrono::milliseconds kLongestPause{100};
+/// A watch waits for its first connection without a limit, but logs the cause after this time.
+constexpr std::chrono::seconds kWarnUnconnectedAfter{5};
 
 }  // namespace
 
@@ -67,6 +69,11 @@ base::Result<> WatchStream::State::open() {
   {
     std::unique_lock lock(mutex);
     changed.wait(lock, [this]() ETCDPP_WITH_LOCK(mutex) { return closed || !book.empty(); });
+  }
+  if (!connection) {
+    const auto first = connections().wait_connected(Clock::now() + kWarnUnconnectedAfter, &closed);
+    if (!first && !is_status(first.error())) return first.error();
+    if (!first) connections().warn_unconnected(client.options(), "/etcdserverpb.Watch/Watch", 0, first.error());
   }
   for (;;) {
     ETCDPP_ASSIGN(connection, connections().wait_connected(std::nullopt, &closed));
