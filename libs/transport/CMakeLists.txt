@@ -14,7 +14,7 @@ etcdpp_add_test(transport_tls_test
   SOURCES src/tls_test.cc
   DEPS etcdpp::transport etcdpp::proto etcdpp_test_support OpenSSL::Crypto)
 
-# A real etcd of version 3.7.4, which `tests/interop/run` has built.
+# A real etcd of version 3.7.5, which `tests/interop/run` has built.
 etcdpp_add_test(transport_etcd_test
   SOURCES src/etcd_peer_test.cc
   DEPS etcdpp::transport etcdpp::proto etcdpp_test_support)

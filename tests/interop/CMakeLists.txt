@@ -1,4 +1,4 @@
-# Checks etcdppd with etcd's own Go packages, and against a real etcd 3.7.4. See README.md.
+# Checks etcdppd with etcd's own Go packages, and against a real etcd 3.7.5. See README.md.
 if(NOT TARGET etcdppd)
   message(STATUS "interop, differential, gateway, crash, cluster, walcompat, boltcompat and kubernetes are not registered: there is no target etcdppd")
   return()

@@ -50,7 +50,7 @@ TEST_CASE("command line: help, groups and beginnings of names") {
   CHECK(ran({"lease"}).out == ran({"lease", "--help"}).out);
   CHECK(ran({"lease", "nosuch"}).code == 0);
   CHECK(ran({"put", "--help"}).out.find("$ etcdppctl put greeting hello") != std::string::npos);
-  CHECK(ran({"vers"}).out.starts_with("etcdctl version: 3.7.4\nAPI version: 3.7\n"));
+  CHECK(ran({"vers"}).out.starts_with("etcdctl version: 3.7.5\nAPI version: 3.7\n"));
   CHECK(ran({"help", "lease", "grant"}).out == ran({"le", "gr", "-h"}).out);
 }
 
@@ -162,7 +162,7 @@ TEST_CASE("command line: what is refused before a server is asked") {
 
 TEST_CASE("command line: called as etcdutl, there are only the commands for files") {
   const auto utility = [](std::vector<std::string> arguments) { return ran(std::move(arguments), "", "etcdutl"); };
-  CHECK(utility({"version"}).out.starts_with("etcdutl version: 3.7.4\nAPI version: 3.7\n"));
+  CHECK(utility({"version"}).out.starts_with("etcdutl version: 3.7.5\nAPI version: 3.7\n"));
   CHECK(utility({"put", "a", "b"}).err == "Error: unknown command \"put\" for \"etcdutl\"\nRun 'etcdutl --help' for usage.\n");
   CHECK(utility({"defrag"}).err.starts_with("Error: required flag(s) \"data-dir\" not set\nUsage:\n  etcdutl defrag [flags]\n"));
   CHECK(utility({"--timeout", "1s", "hashkv"}).err.starts_with("Error: accepts 1 arg(s), received 0\nUsage:\n  etcdutl hashkv <file> [flags]\n"));

@@ -13,7 +13,7 @@ namespace {
 constexpr const char* kGroup = "Utility commands";
 
 // The version of etcd that this client replaces. Scripts that check the version of etcdctl look for it.
-constexpr const char* kEtcdVersion = "3.7.4";
+constexpr const char* kEtcdVersion = "3.7.5";
 constexpr const char* kApiVersion = "3.7";
 
 Outcome<> run_version(Session& session) {

@@ -262,7 +262,7 @@ TEST_CASE("flags: help shows every flag once under its heading, and version is r
   }
   line = parse({"--version"});
   CHECK(line.exit_code == 0);
-  CHECK(line.out.starts_with("etcd Version: 3.7.4\nGit SHA: etcdpp"));
+  CHECK(line.out.starts_with("etcd Version: 3.7.5\nGit SHA: etcdpp"));
   CHECK(std::count(line.out.begin(), line.out.end(), '\n') == 4);
 }
 

@@ -84,12 +84,12 @@ TEST_CASE("transport: streams are refused with etcd's texts, in its order") {
   CHECK(server.ask_line(post(stream + "2", "")) == "405 Method Not Allowed");
   const Answer refused = server.ask(server.url(), get(stream + "1234"));
   CHECK(refused.header("X-Etcd-Cluster-Id") == "c1");
-  CHECK(refused.header("X-Server-Version") == "3.7.4");
+  CHECK(refused.header("X-Server-Version") == "3.7.5");
   CHECK(refused.header("Content-Type") == "text/plain; charset=utf-8");
   CHECK(refused.header("X-Content-Type-Options") == "nosniff");
   const Answer opened = server.ask(server.url(), get(stream + "2"), false);
   CHECK(opened.status == 200);
-  CHECK(opened.header("X-Server-Version") == "3.7.4");
+  CHECK(opened.header("X-Server-Version") == "3.7.5");
 }
 
 TEST_CASE("transport: messages in requests are checked, and answered as by etcd") {

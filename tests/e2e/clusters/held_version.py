@@ -44,7 +44,7 @@ def main():
     with Members(CTL, SERVER, flags=HOLD | {"--max-learners": 2, "--strict-reconfig-check": "false"}) as members:
         del members.flags["--hold-cluster-version"]
         await_version(members, "3.5")
-        check_equal("clients are told the true version", {status["version"] for status in members.status()}, {"3.7.4"})
+        check_equal("clients are told the true version", {status["version"] for status in members.status()}, {"3.7.5"})
 
         first = members.add_learner("first")[0]
         second = members.run(CTL, "member", "add", "second", "--learner", "--peer-urls", "http://127.0.0.1:1")
@@ -53,7 +53,7 @@ def main():
 
         for name in ("m1", "m2"):
             restart(members, name, {})
-        check_equal("the offers", [offered(member) for member in members.all.values()], ["3.7.4", "3.7.4", "3.5.0"])
+        check_equal("the offers", [offered(member) for member in members.all.values()], ["3.7.5", "3.7.5", "3.5.0"])
         await_version(members, "3.5")
         restart(members, "m3", {})
         await_version(members, "3.7")

@@ -142,7 +142,7 @@ def kubespray(work, tls):
             while b"READY=1" not in systemd.recv(4096):
                 pass
             m.keeps_a_key(*tls.ctl)
-            check("kubespray: the version", "etcd Version: 3.7.4\n" in m.run("etcd", "--version"))
+            check("kubespray: the version", "etcd Version: 3.7.5\n" in m.run("etcd", "--version"))
             check_equal("kubespray: the initial check", m.setting("feature-gates"), "InitialCorruptCheck=True")
             check("kubespray: all variables are known", "unrecognized" not in m.log(), m.log())
             check_equal("kubespray: health", json.loads(get(m.client, tls.context, "/health")[1])["health"], "true")
@@ -226,7 +226,7 @@ def etcd_operator(work, _):
     variables = as_variables({flag: flags.pop(flag) for flag in ("--data-dir", "--initial-cluster")})
     with m.running(flags, variables | {"ETCD_INITIAL_CLUSTER_STATE": "new"}):
         m.keeps_a_key()
-        check("etcd-operator: the version", "3.7.4" in m.etcdctl("endpoint", "status"))
+        check("etcd-operator: the version", "3.7.5" in m.etcdctl("endpoint", "status"))
 
 
 def main():

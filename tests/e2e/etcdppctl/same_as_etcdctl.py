@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""etcdppctl is etcdctl 3.7.4: each line of etcdctl_lines.py has the same standard output, exit code and shape of standard error.
+"""etcdppctl is etcdctl 3.7.5: each line of etcdctl_lines.py has the same standard output, exit code and shape of standard error.
 
 usage: same_as_etcdctl.py <etcdppctl> <etcdppd> [--show] [--only <group>]
 

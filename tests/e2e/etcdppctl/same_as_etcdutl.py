@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""etcdppctl is etcdutl 3.7.4: each command line has the same standard output, exit code and complaints.
+"""etcdppctl is etcdutl 3.7.5: each command line has the same standard output, exit code and complaints.
 
 usage: same_as_etcdutl.py <etcdppctl> <etcdppd> [--show]
 

@@ -1,4 +1,4 @@
-// Package client runs etcd's official Go client, release 3.7.4, against the server under test.
+// Package client runs etcd's official Go client, release 3.7.5, against the server under test.
 //
 // Each Test… function starts a member and runs its cases one after the other; a case has a key prefix of its own.
 package client

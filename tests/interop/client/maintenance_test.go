@@ -45,7 +45,7 @@ func statusAnswer(f *fixture) {
 	before := f.put("k", "v")
 	r, err := f.client.Status(f.ctx, f.server.Endpoint())
 	f.noError(err)
-	equal(f, "version", r.Version, "3.7.4")
+	equal(f, "version", r.Version, "3.7.5")
 	equal(f, "storage version", r.StorageVersion, "3.7.0")
 	equal(f, "leader", r.Leader, before.Header.MemberId)
 	equal(f, "learner", r.IsLearner, false)
@@ -135,7 +135,7 @@ func httpEndpoints(f *fixture) {
 	f.server.AwaitVersions(f.T)
 	var version map[string]string
 	f.noError(json.Unmarshal([]byte(fetch("/version")), &version))
-	equal(f, "server version", version["etcdserver"], "3.7.4")
+	equal(f, "server version", version["etcdserver"], "3.7.5")
 	equal(f, "cluster version", version["etcdcluster"], "3.7.0")
 	equal(f, "health", strings.TrimSpace(fetch("/health")), `{"health":"true","reason":""}`)
 	if !strings.Contains(fetch("/metrics"), "\netcd_server_has_leader 1\n") {

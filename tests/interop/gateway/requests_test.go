@@ -240,7 +240,7 @@ func TestPathsAndHeaders(t *testing.T) {
 	for _, header := range [][]string{
 		{"Grpc-Timeout", "1n"}, {"Grpc-Timeout", "x"}, {"Grpc-Timeout", "5"}, {"Grpc-Timeout", "5S"}, {"Grpc-Timeout", "123456789S"}, {"Grpc-Timeout", "1x"},
 		{"Grpc-Metadata-Hasleader", "true"}, {"Grpc-Metadata-X-Bin", "!"}, {"Grpc-Metadata-X-Bin", "YQ=!"}, {"Grpc-Metadata-X-Bin", "YQ=="},
-		{"Grpc-Metadata-Client-Api-Version", "3.7.4"}, {"Grpc-Metadata-Client-Api-Version", "\xff"}, {"Authorization", "Bearer x"}, {"Grpc-Metadata-Token", "x"},
+		{"Grpc-Metadata-Client-Api-Version", "3.7.5"}, {"Grpc-Metadata-Client-Api-Version", "\xff"}, {"Authorization", "Bearer x"}, {"Grpc-Metadata-Token", "x"},
 		{"Content-Type", "text/plain"}, {"Accept", "text/html"},
 	} {
 		ask("POST", "/v3/kv/range", get, header...)

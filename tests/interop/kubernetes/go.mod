@@ -3,7 +3,7 @@ module etcdpp.test/interop/kubernetes
 go 1.26.0
 
 require (
-	go.etcd.io/bbolt v1.5.0
+	go.etcd.io/bbolt v1.5.1
 	google.golang.org/protobuf v1.36.12-0.20260120151049-f2248ac996af
 	k8s.io/api v0.37.4
 	k8s.io/apiextensions-apiserver v0.37.4

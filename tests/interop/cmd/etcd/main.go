@@ -1,4 +1,4 @@
-// Command etcd is the real etcd 3.7.4: the other side of every comparison in this module.
+// Command etcd is the real etcd 3.7.5: the other side of every comparison in this module.
 package main
 
 import (

@@ -21,7 +21,7 @@ namespace etcdpp::config {
 using std::chrono::milliseconds;
 
 /// The version of etcd whose behaviour, wire protocol and file formats this server implements.
-inline constexpr std::string_view kEtcdVersion = "3.7.4";
+inline constexpr std::string_view kEtcdVersion = "3.7.5";
 
 /// The certificates of one listener, for clients or for peers.
 struct TlsFiles {

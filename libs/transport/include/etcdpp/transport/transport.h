@@ -56,7 +56,7 @@ class Transport {
     raft::NodeId id = raft::kNone;
     std::uint64_t cluster_id = 0;
     /// The version that `/version` reports. etcd accepts a peer whose version is at least the version of the cluster.
-    std::string version = "3.7.4";
+    std::string version = "3.7.5";
     /// The advertised URLs of this member, by which peers that do not know it can reach it.
     std::vector<std::string> peer_urls{};
     base::Duration election_timeout = std::chrono::seconds(1);
