@@ -12,6 +12,7 @@ etcdpp_add_library(member
     src/disk/space_reclaimer.cc src/disk/disk_monitor.cc src/loops/deletion_detector.cc
     src/loops/contradiction.cc
     src/tasks/promise_keeper.cc src/loops/backlog.cc
+    src/ports/read_scheduler.cc src/ports/reader_pool.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::proto etcdpp::wal etcdpp::bolt etcdpp::backend etcdpp::mvcc
     etcdpp::exchange etcdpp::lease etcdpp::query etcdpp::state etcdpp::datadir etcdpp::repair etcdpp::messages
   PRIVATE_DEPS fmt::fmt)
@@ -32,4 +33,5 @@ etcdpp_add_test(member_test
     src/tasks/auto_compactor_test.cc src/tasks/primary_lessor_test.cc src/tasks/tasks_test.cc
     src/disk/disk_monitor_test.cc src/disk/full_wal_test.cc src/loops/deletion_detector_test.cc
     src/loops/contradiction_test.cc
+    src/ports/read_scheduler_test.cc
   DEPS etcdpp::member etcdpp_test_support)

@@ -88,7 +88,7 @@ class ServingMember {
       member_->step_core();
       REQUIRE(member_->wal_loop().step());
       REQUIRE(member_->committer().step());
-      readers_.step();
+      readers_.step(clock_.now());
       watch_->history_loop().step();
       clock_.advance(std::chrono::milliseconds(10));
       if (round % 10 == 0) member_->tick();

@@ -53,7 +53,7 @@ void Threads::start() {
   threads_.emplace_back([this] {
     name_thread("reader");
     while (!readers_.stopped())
-      if (!readers_.step()) readers_.wait();
+      if (!readers_.step(member_.clock().now())) readers_.wait();
   });
   io_.start();
   if (archiver_) archiver_->start();

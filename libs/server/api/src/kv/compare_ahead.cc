@@ -5,7 +5,10 @@
 #include <utility>
 #include <vector>
 
+#include <etcdpp/api/usage/waits.h>
 #include <etcdpp/query/txn_comparison.h>
+
+#include "read_job.h"
 
 namespace etcdpp::server {
 
@@ -27,9 +30,18 @@ void gather_comparisons(const mvcc::View& view, const TxnRequest& txn, std::vect
       if (op.has_request_txn()) gather_comparisons(view, op.request_txn(), out);
 }
 
-struct Ahead {
+struct Ahead final : LongRead, std::enable_shared_from_this<Ahead> {
+  Ahead(const Storage& of_member, net::CallRef waiting) : storage(of_member), home(waiting->executor()), call(std::move(waiting)) {}
+
+  bool run_slice() override;
+  void on_dropped() override { return_home(); }
+  void return_home();
+
+  const Storage& storage;
+  net::Executor& home;
+  net::CallRef call;
   TxnRequest txn;
-  std::move_only_function<void()> then;
+  std::move_only_function<void(net::CallRef)> then;
   std::int64_t revision = 0;
   std::optional<mvcc::Pin> pin;
   std::vector<const Compare*> left;
@@ -52,6 +64,21 @@ base::Result<bool> compare_slice(const Storage& storage, Ahead& at) {
   return true;
 }
 
+bool Ahead::run_slice() {
+  const auto more = compare_slice(storage, *this);
+  if (more && *more) return true;
+  // If a comparison could not be evaluated, apply does it.
+  return_home();
+  return false;
+}
+
+void Ahead::return_home() {
+  home.post([at = shared_from_this()] {
+    if (at->waited > base::Duration::zero()) count_wait(*at->call, at->waited);
+    if (!at->call->done()) at->then(std::move(at->call));
+  });
+}
+
 }  // namespace
 
 bool compares_much(const mvcc::View& view, const TxnRequest& txn) {
@@ -60,20 +87,20 @@ bool compares_much(const mvcc::View& view, const TxnRequest& txn) {
   return !many.empty();
 }
 
-bool compare_ahead(RangeShared& shared, net::Executor& home, TxnRequest txn, std::move_only_function<void()> then) {
-  const auto at = std::make_shared<Ahead>();
+void compare_ahead(RangeShared& shared, net::CallRef call, TxnRequest txn, std::move_only_function<void(net::CallRef)> then) {
+  const auto at = std::make_shared<Ahead>(shared.storage, std::move(call));
   at->txn = std::move(txn);
   at->then = std::move(then);
   const mvcc::Views& views = shared.storage.views();
   while (!at->pin) at->pin = views.hold(at->revision = views.revision());
-  gather_comparisons(*views.current(), at->txn, at->left);
-  return shared.readers.run_in_slices([&shared, &home, at] {
-    const auto more = compare_slice(shared.storage, *at);
-    if (more && *more) return true;
-    // If a comparison could not be evaluated, apply does it.
-    home.post([at] { at->then(); });
-    return false;
+  const mvcc::ViewRef view = views.current();
+  gather_comparisons(*view, at->txn, at->left);
+  std::uint64_t keys = 0;
+  for (const Compare* compare : at->left) keys += estimate_keys(*view, *compare);
+  at->call->set_on_cancelled([weak = at->weak_from_this()](net::CancelReason) {
+    if (const auto read = weak.lock()) read->cancelled = true;
   });
+  shared.readers.submit({.read = at, .connection = at->call->connection_id(), .keys = keys, .late_at = late_time(*at->call)});
 }
 
 }  // namespace etcdpp::server

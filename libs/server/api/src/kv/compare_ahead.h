@@ -3,7 +3,7 @@
 #include <functional>
 
 #include <etcdpp/api/kv/range_answer.h>
-#include <etcdpp/net/executor.h>
+#include <etcdpp/net/grpc_call.h>
 
 #include <etcdserverpb/rpc.pb.h>
 
@@ -14,7 +14,7 @@ bool compares_much(const mvcc::View& view, const etcdserverpb::TxnRequest& txn);
 
 /// Evaluates the comparisons of a transaction over many keys in the `reader` thread, at the current revision, and
 /// stores the results in the ComparisonMemo. Apply then only has to look at newer changes. After that, `then` runs in
-/// `home`, whatever the results are. Returns false if there are too many long reads.
-bool compare_ahead(RangeShared& shared, net::Executor& home, etcdserverpb::TxnRequest txn, std::move_only_function<void()> then);
+/// the call's thread, whatever the results are, unless the call has ended.
+void compare_ahead(RangeShared& shared, net::CallRef call, etcdserverpb::TxnRequest txn, std::move_only_function<void(net::CallRef)> then);
 
 }  // namespace etcdpp::server

@@ -18,6 +18,7 @@
 #include "compare_ahead.h"
 #include "long_reply.h"
 #include "range_stream.h"
+#include "read_job.h"
 
 namespace etcdpp::server {
 
@@ -143,12 +144,9 @@ void KvService::txn(net::CallRef call, const Caller& caller, std::string_view me
   if (!memory) return refuse(*call, base::Error(Errc::kTooManyRequests));
   if (!allowed || !compares_much(*shared_.storage.views().current(), request))
     return propose_and_read<etcdserverpb::TxnResponse>(std::move(call), caller, RequestField::kTxn, message, *std::move(memory));
-  net::Executor& home = call->executor();
-  const auto held = std::make_shared<net::CallRef>(std::move(call));
-  const bool accepted = compare_ahead(shared_, home, std::move(request), [this, held, caller, bytes = std::string(message), memory = *std::move(memory)]() mutable {
-    if (!(*held)->done()) propose_and_read<etcdserverpb::TxnResponse>(std::move(*held), caller, RequestField::kTxn, bytes, std::move(memory));
+  compare_ahead(shared_, std::move(call), std::move(request), [this, caller, bytes = std::string(message), memory = *std::move(memory)](net::CallRef compared) mutable {
+    propose_and_read<etcdserverpb::TxnResponse>(std::move(compared), caller, RequestField::kTxn, bytes, std::move(memory));
   });
-  if (!accepted) refuse(**held, base::Error(Errc::kTooManyRequests));
 }
 
 std::optional<MemoryBudget::Share> KvService::memory_for(const etcdserverpb::TxnRequest& request, std::size_t message_bytes) {
@@ -230,6 +228,7 @@ bool KvService::answer_long_txn(net::GrpcCall& call, const PermittedReader& read
                    [&views, txn = ReadOnlyTxn(request, revision, *std::move(pin))](const mvcc::RangeReader& slice, std::size_t budget) mutable {
                      return txn.plan(views, slice, budget);
                    },
+                   estimate_keys(reader.view(), request),
                    {.header = header_writer(), .count = [this, asked, ranges = request.success_size()](bool success) {
                       basics_.metrics.requests.observe(RequestKind::kReadonlyTxn, success, basics_.clock.now() - asked);
                       if (success) basics_.metrics.count({.ranges = static_cast<std::uint64_t>(ranges)});

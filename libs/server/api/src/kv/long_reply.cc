@@ -5,9 +5,12 @@
 
 #include <etcdpp/api/call/status_map.h>
 #include <etcdpp/api/kv/row_producer.h>
+#include <etcdpp/api/usage/waits.h>
 #include <etcdpp/net/io_thread.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/failure.h>
+
+#include "read_job.h"
 
 namespace etcdpp::server {
 
@@ -55,47 +58,72 @@ class LongReply::Producer final : public RowProducer {
   Look look_;
 };
 
-LongReply::LongReply(RangeShared& shared, net::GrpcCall& call, How how)
-    : shared_(shared), home_(call.executor()), call_(call.ref()), how_(std::move(how)) {}
+LongReply::LongReply(RangeShared& shared, net::GrpcCall& call, std::uint64_t keys, How how)
+    : shared_(shared),
+      home_(call.executor()),
+      call_(call.ref()),
+      how_(std::move(how)),
+      connection_(call.connection_id()),
+      keys_(keys),
+      late_at_(how_.applied ? base::Instant::max() : late_time(call)) {}
 
 void LongReply::start(RangeShared& shared, net::GrpcCall& call, UnreadAnswer unread, How how) {
-  const std::shared_ptr<LongReply> reply(new LongReply(shared, call, std::move(how)));
+  const std::uint64_t keys = estimate_keys(*shared.storage.views().current(), unread);
+  const std::shared_ptr<LongReply> reply(new LongReply(shared, call, keys, std::move(how)));
   reply->answer_.emplace(std::move(unread));
-  call.set_on_cancelled([reply](net::CancelReason) { reply->cancelled_ = true; });
-  reply->enqueue();
+  reply->begin();
 }
 
-void LongReply::start(RangeShared& shared, net::GrpcCall& call, Plan plan, How how) {
-  const std::shared_ptr<LongReply> reply(new LongReply(shared, call, std::move(how)));
+void LongReply::start(RangeShared& shared, net::GrpcCall& call, Plan plan, std::uint64_t keys, How how) {
+  const std::shared_ptr<LongReply> reply(new LongReply(shared, call, keys, std::move(how)));
   reply->plan_ = std::move(plan);
-  call.set_on_cancelled([reply](net::CancelReason) { reply->cancelled_ = true; });
-  reply->enqueue();
+  reply->begin();
+}
+
+void LongReply::begin() {
+  cancelled = call_->done();
+  call_->set_on_cancelled([self = shared_from_this()](net::CancelReason) { self->cancelled = true; });
+  enqueue();
 }
 
 void LongReply::enqueue() {
-  if (shared_.readers.run_in_slices([self = shared_from_this()] { return self->run_slice(); })) return;
-  home_.post([self = shared_from_this()] { self->ready(base::Error(Errc::kTooManyRequests)); });
-}
-
-void LongReply::enqueue_when_memory_allows() {
-  const std::size_t bytes = answer_->list_memory();
-  if (bytes == 0) return enqueue();
-  shared_.budget.acquire(bytes, [self = shared_from_this()](MemoryBudget::Share share) {
-    self->share_ = std::move(share);
-    self->answer_->allow_list();
-    self->enqueue();
-  });
+  in_memory_lane_ = lacks_memory_;
+  shared_.readers.submit({.read = shared_from_this(), .connection = connection_, .keys = keys_, .needs_memory = in_memory_lane_, .late_at = late_at_});
 }
 
 bool LongReply::run_slice() {
-  const auto next = cancelled_ ? base::Result<Next>(base::Error(Errc::kContextCanceled)) : step();
+  if (lacks_memory_) {
+    wait_for_memory();
+    return true;
+  }
+  const auto next = step();
   if (next && *next == Next::kAgain) return true;
   if (next && *next == Next::kMemory) {
-    enqueue_when_memory_allows();
+    // Holding the memory of the previous list while waiting for more could deadlock.
+    share_ = {};
+    lacks_memory_ = true;
+    if (in_memory_lane_) return true;
+    enqueue();
     return false;
   }
-  home_.post([self = shared_from_this(), outcome = next ? base::Result<>() : base::Result<>(next.error())] { self->ready(outcome); });
+  return_home(next ? base::Result<>() : base::Result<>(next.error()));
   return false;
+}
+
+void LongReply::on_dropped() { return_home(base::Error(cancelled ? Errc::kContextCanceled : Errc::kStopped)); }
+
+void LongReply::wait_for_memory() {
+  lacks_memory_ = false;
+  paused = true;
+  shared_.budget.acquire(answer_->list_memory(), [self = shared_from_this()](MemoryBudget::Share share) {
+    self->share_ = std::move(share);
+    self->answer_->allow_list();
+    self->shared_.readers.resume(*self);
+  });
+}
+
+void LongReply::return_home(base::Result<> outcome) {
+  home_.post([self = shared_from_this(), result = std::move(outcome)] { self->ready(result); });
 }
 
 base::Result<LongReply::Next> LongReply::step() {
@@ -126,6 +154,7 @@ base::Result<LongReply::Next> LongReply::step() {
 void LongReply::ready(const base::Result<>& outcome) {
   choosing_ = false;
   if (!call_) return;
+  if (waited > base::Duration::zero()) count_wait(*call_, std::exchange(waited, base::Duration::zero()));
   if (outcome && !sending_) return send();
   if (outcome) {
     rows_at_last_look_ = answer_->listed_rows();
@@ -167,7 +196,8 @@ void LongReply::send() {
     return end();
   }
   sending_ = true;
-  rows_at_last_look_ = answer_->listed_rows();
+  // While a list is being chosen, it belongs to the reader thread.
+  if (!choosing_) rows_at_last_look_ = answer_->listed_rows();
   const std::uint64_t behind = length - first.size();
   call_->send_large(length, std::make_unique<Producer>(shared_from_this(), *shared_.threads.at(&home_), std::move(first), static_cast<std::int64_t>(behind)));
   if (call_) call_->finish(net::StatusCode::kOk);
@@ -183,7 +213,9 @@ base::Result<> LongReply::append(const mvcc::RangeReader& reader, std::string& o
   }
   share_ = {};
   choosing_ = true;
-  enqueue_when_memory_allows();
+  lacks_memory_ = answer_->list_memory() != 0;
+  late_at_ = base::Instant::max();  // most of the work is done, so it should not be wasted
+  enqueue();
   return {};
 }
 
@@ -197,7 +229,7 @@ void LongReply::trim_idle_list() {
 }
 
 void LongReply::end() {
-  cancelled_ = true;
+  cancelled = true;
   call_.reset();
 }
 

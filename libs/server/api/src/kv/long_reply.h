@@ -1,6 +1,5 @@
 #pragma once
 
-#include <atomic>
 #include <functional>
 #include <limits>
 #include <memory>
@@ -15,14 +14,15 @@
 namespace etcdpp::server {
 
 /// Answers a call that needs more reads than its own thread may do. First, the `reader` thread determines the answer
-/// and its length, in slices. Then the bytes are produced while the client takes them.
+/// and its length, in slices. Then the bytes are produced while the client takes them, which needs no place
+/// in the ReadScheduler. Load only delays an answer; it never causes an error.
 ///
 /// If a list of rows must be sorted, its memory comes from the shared budget. If a client hardly reads while others
 /// wait for memory, it loses its list, which is made again when the client continues.
 ///
 /// Threads: start() in the call's thread. The object keeps itself alive. It moves between the two threads, and belongs
 /// to one at a time. Errors end the call. An answer that is too large for gRPC is an error, too (RESOURCE_EXHAUSTED).
-class LongReply : public std::enable_shared_from_this<LongReply> {
+class LongReply final : public LongRead, public std::enable_shared_from_this<LongReply> {
  public:
   struct How {
     HeaderWriter header;
@@ -39,17 +39,21 @@ class LongReply : public std::enable_shared_from_this<LongReply> {
   using Plan = std::move_only_function<base::Result<std::optional<UnreadAnswer>>(const mvcc::RangeReader& reader, std::size_t budget)>;
 
   static void start(RangeShared& shared, net::GrpcCall& call, UnreadAnswer unread, How how);
-  static void start(RangeShared& shared, net::GrpcCall& call, Plan plan, How how);
+  /// `keys` is the estimate for ReadJob::keys.
+  static void start(RangeShared& shared, net::GrpcCall& call, Plan plan, std::uint64_t keys, How how);
 
  private:
   class Producer;
   enum class Next : unsigned char { kAgain, kMemory, kReady };
 
-  LongReply(RangeShared& shared, net::GrpcCall& call, How how);
+  LongReply(RangeShared& shared, net::GrpcCall& call, std::uint64_t keys, How how);
+  void begin();
   void enqueue();
-  void enqueue_when_memory_allows();
   // Runs in the reader thread.
-  bool run_slice();
+  bool run_slice() override;
+  void on_dropped() override;
+  void wait_for_memory();
+  void return_home(base::Result<> outcome);
   base::Result<Next> step();
   // Runs in the call's thread.
   void ready(const base::Result<>& outcome);
@@ -63,11 +67,15 @@ class LongReply : public std::enable_shared_from_this<LongReply> {
   net::Executor& home_;
   net::CallRef call_;  // only used and released in its own thread
   const How how_;
-  std::atomic<bool> cancelled_ = false;
+  const std::uint64_t connection_;
+  const std::uint64_t keys_;
+  base::Instant late_at_;
 
   Plan plan_;
   std::optional<LongAnswer> answer_;
   bool measured_ = false;
+  bool in_memory_lane_ = false;  // ReadJob::needs_memory of the current job
+  bool lacks_memory_ = false;
   MemoryBudget::Share share_;
 
   // Only the call's thread uses this.

@@ -8,7 +8,7 @@
 
 namespace etcdpp::server {
 
-TEST_CASE("reader pool: long reads take turns, and a short one does not wait for their end") {
+TEST_CASE("reader pool: the member's jobs take turns, and a short one does not wait for their end") {
   ReaderPool pool;
   std::string order;
   const auto slices = [&](char name, int count) {
@@ -19,35 +19,21 @@ TEST_CASE("reader pool: long reads take turns, and a short one does not wait for
   };
   slices('a', 3);
   slices('b', 2);
-  REQUIRE(pool.step());
+  REQUIRE(pool.step({}));
   REQUIRE(pool.run([&] { order += 's'; }));
-  while (pool.step()) {
+  while (pool.step({})) {
   }
   CHECK(order == "abasba");
-}
-
-TEST_CASE("reader pool: a new job goes before those that have run for long, who are not forgotten") {
-  ReaderPool pool;
-  int of_long_ones = 0, of_short_one = 0;
-  for (int i = 0; i < 100; ++i) REQUIRE(pool.run_in_slices([&] { return ++of_long_ones; }));
-  for (int i = 0; i < 2'000; ++i) REQUIRE(pool.step());
-  REQUIRE(pool.run_in_slices([&] { return ++of_short_one < 6; }));
-  of_long_ones = 0;
-  while (of_short_one < 6) REQUIRE(pool.step());
-  CHECK(of_long_ones <= 2);
-  for (int i = 0; i < 40; ++i) static_cast<void>(pool.run([] {}));
-  for (int i = 0; i < 40; ++i) REQUIRE(pool.step());
-  CHECK(of_long_ones >= 8);
 }
 
 TEST_CASE("reader pool: a thousand jobs, however many of their slices were run") {
   ReaderPool pool;
   for (int i = 0; i < 1000; ++i) REQUIRE(pool.run_in_slices([] { return true; }));
   CHECK_FALSE(pool.run([] {}));
-  for (int i = 0; i < 3000; ++i) REQUIRE(pool.step());
+  for (int i = 0; i < 3000; ++i) REQUIRE(pool.step({}));
   CHECK_FALSE(pool.run([] {}));
   pool.drop();
-  CHECK_FALSE(pool.step());
+  CHECK_FALSE(pool.step({}));
 }
 
 TEST_CASE("selection budget: who does not fit waits in order, and the largest has it alone") {

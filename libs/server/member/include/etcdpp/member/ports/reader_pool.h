@@ -1,81 +1,59 @@
 #pragma once
 
 #include <atomic>
-#include <cstdint>
+#include <cstddef>
 #include <deque>
 #include <functional>
+#include <variant>
 #include <vector>
 
 #include <etcdpp/base/mailbox.h>
+#include <etcdpp/member/ports/read_scheduler.h>
 
 namespace etcdpp::server {
 
-/// Runs long reads, such as hashes, sorted lists and long transactions, outside of the I/O threads. They run in slices
-/// and take turns. Jobs with few slices so far go before those that have had many, so a short job does not wait for
-/// long ones. Every fourth slice is for the long ones.
+/// The work of the `reader` thread, which keeps long reads out of the I/O threads. There are two kinds, whose slices
+/// alternate:
 ///
-/// Threads: run() and run_in_slices() from any thread; step() from the `reader` thread. Limit: kMaxJobs. Above it,
-/// further jobs are refused.
+/// - Clients' reads wait for a place (ReadScheduler), and are never refused.
+/// - The member's own jobs, such as /metrics or reading the WAL for a follower, start at once. So does work that its
+///   service already runs one at a time, such as hashes. Limit: kMaxOwnJobs, which clients' reads do not count towards.
+///
+/// Threads: step() and wait() from the `reader` thread; the other functions from any thread.
 class ReaderPool {
  public:
   /// Returns true if it must be called again, because there is more to do.
   using Slice = std::move_only_function<bool()>;
+  static constexpr std::size_t kMaxOwnJobs = 1000;
 
-  /// Returns false if too many jobs are waiting.
-  bool run(std::move_only_function<void()> job) {
-    return run_in_slices([job = std::move(job)]() mutable {
-      job();
-      return false;
-    });
-  }
-  bool run_in_slices(Slice slice) {
-    if (jobs_.fetch_add(1, std::memory_order_relaxed) < kMaxJobs && mailbox_.try_push(std::move(slice))) return true;
-    jobs_.fetch_sub(1, std::memory_order_relaxed);
-    return false;
-  }
+  /// These add a job of the member. They return false if there are too many, or after stop().
+  bool run(std::move_only_function<void()> job);
+  bool run_in_slices(Slice slice);
 
-  /// Runs one slice of the next job. Returns false if there is none.
-  bool step() {
-    if (mailbox_.take(taken_))
-      for (Slice& slice : taken_) young_.push_back({std::move(slice), 0});
-    if (young_.empty() && old_.empty()) return false;
-    const bool old_ones_turn = !old_.empty() && (young_.empty() || ++steps_ % 4 == 0);
-    std::deque<Job>& jobs = old_ones_turn ? old_ : young_;
-    Job job = std::move(jobs.front());
-    jobs.pop_front();
-    if (!job.slice()) {
-      jobs_.fetch_sub(1, std::memory_order_relaxed);
-    } else if (++job.slices_done < kSlicesOfYoung) {
-      young_.push_back(std::move(job));
-    } else {
-      old_.push_back(std::move(job));
-    }
-    return true;
-  }
+  /// Adds a client's read. After stop(), the read is dropped at once.
+  void submit(ReadJob job);
+  /// Lets a paused read continue.
+  void resume(LongRead& read);
+
+  /// Runs one slice of each kind. Returns false if nothing can run.
+  bool step(base::Instant now);
   void wait() { mailbox_.wait(); }
   void stop() { mailbox_.close(); }
   bool stopped() const { return mailbox_.closed(); }
-  /// Call this after the thread has ended. It drops the remaining jobs.
-  void drop() {
-    mailbox_.take(taken_);
-    taken_.clear();
-    young_.clear();
-    old_.clear();
-  }
+  /// Call this after the thread has ended. It destroys the remaining jobs.
+  void drop();
 
  private:
-  struct Job {
-    Slice slice;
-    unsigned slices_done;
-  };
-  static constexpr std::size_t kMaxJobs = 1000;
-  static constexpr unsigned kSlicesOfYoung = 10;
-  base::Mailbox<Slice> mailbox_{kMaxJobs};
-  std::atomic<std::size_t> jobs_{0};
-  // Only the reader thread uses this.
-  std::vector<Slice> taken_;
-  std::deque<Job> young_, old_;
-  std::uint64_t steps_ = 0;
+  using Arrival = std::variant<Slice, ReadJob>;
+
+  bool step_own_job();
+
+  base::Mailbox<Arrival> mailbox_{kMaxOwnJobs};
+  std::atomic<std::size_t> own_job_count_{0};
+  // Only the reader thread uses these.
+  std::vector<Arrival> arrivals_;
+  std::deque<Slice> own_jobs_;
+  ReadScheduler reads_;
 };
 
 }  // namespace etcdpp::server
