@@ -6,6 +6,7 @@ etcdpp_add_library(server
     src/start_advice.cc
     src/restarts.cc
     src/scrub_thread.cc src/early_bootstrap.cc
+    src/diagnostics/diagnostics.cc src/diagnostics/quota_forecast.cc src/diagnostics/trend.cc
   DEPS etcdpp::api etcdpp::peering etcdpp::member_tls etcdpp::member etcdpp::datadir etcdpp::repair etcdpp::state etcdpp::base
     etcdpp::config etcdpp::raft etcdpp::wal etcdpp::backend etcdpp::mvcc etcdpp::exchange etcdpp::lease etcdpp::net
     etcdpp::gateway etcdpp::transport etcdpp::messages
@@ -15,4 +16,5 @@ etcdpp_add_test(server_test
   SOURCES
     src/baton_test.cc src/free_memory_test.cc src/local_client_test.cc src/service_manager_test.cc src/ticker_test.cc
     src/root_reset/root_plan_test.cc
+    src/diagnostics/quota_forecast_test.cc src/diagnostics/trend_test.cc
   DEPS etcdpp::server etcdpp_test_support)

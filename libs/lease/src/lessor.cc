@@ -11,6 +11,7 @@
 #include <algorithm>
 
 #include <etcdpp/base/assert.h>
+#include <etcdpp/base/varint.h>
 
 namespace etcdpp::lease {
 
@@ -35,6 +36,11 @@ std::int64_t min_ttl(const LessorOptions& options) {
 Instant later(Instant now, std::int64_t ttl_seconds, Duration extend = Duration::zero()) {
   const auto room = std::chrono::floor<seconds>(kForever - now - extend).count();
   return ttl_seconds > room ? kForever - Duration(1) : now + extend + seconds(ttl_seconds);
+}
+
+/// The key, and two fields with a tag each.
+std::uint64_t row_size(LeaseId id, std::int64_t ttl_seconds) {
+  return sizeof id + 2 + base::varint_size(static_cast<std::uint64_t>(id)) + base::varint_size(static_cast<std::uint64_t>(ttl_seconds));
 }
 
 }  // namespace
@@ -88,6 +94,7 @@ base::Result<std::int64_t> Lessor::grant(LeaseId id, std::int64_t ttl_seconds, I
   if (!added) return base::Error(Errc::kAlreadyExists);
   Lease& lease = it->second;
   lease.ttl_seconds = std::max(ttl_seconds, min_ttl_seconds_);
+  row_bytes_ += row_size(id, lease.ttl_seconds);
   persist(id, lease);
   if (primary_) {
     set_expiry(id, lease, later(now, lease.ttl_seconds));
@@ -109,6 +116,7 @@ base::Result<std::vector<base::Bytes>> Lessor::revoke(LeaseId id) {
     }
     std::sort(attached.begin(), attached.end());
   }
+  row_bytes_ -= row_size(id, it->second.ttl_seconds);
   leases_.erase(it);
   rows_.erase(encode_lease_key(id));
   return attached;
@@ -179,6 +187,7 @@ base::Result<> Lessor::restore_row(base::BytesView key, base::BytesView value) {
   ETCDPP_ASSIGN(const LeaseRow row, decode_lease_row(key, value));
   Lease& lease = leases_[row.id];
   lease.ttl_seconds = std::clamp(row.ttl_seconds, min_ttl_seconds_, kMaxTtlSeconds);
+  row_bytes_ += row_size(row.id, lease.ttl_seconds);
   lease.remaining_ttl_seconds = std::clamp<std::int64_t>(row.remaining_ttl_seconds, 0, kMaxTtlSeconds);
   return {};
 }

@@ -59,6 +59,7 @@
 #include <etcdpp/tracing/tracer.h>
 
 #include "archive/archiver.h"
+#include "diagnostics/diagnostics.h"
 #include "early_bootstrap.h"
 #include "memory_lock.h"
 #include "restarts.h"
@@ -199,6 +200,7 @@ class Server::Running {
   std::unique_ptr<ConcurrencyService> concurrency_;
   std::unique_ptr<GrpcMetrics> grpc_metrics_;
   std::unique_ptr<MetricsPage> metrics_page_;
+  std::optional<Diagnostics> diagnostics_;
   std::optional<Timelines> timelines_;
   std::unique_ptr<Archiver> archiver_;  // null without --wal-archive
   std::optional<Replacements> replacements_;     // empty without a network
@@ -286,7 +288,7 @@ base::Result<> Server::Running::start(Options options) {
   });
   add_repairs(env, existed);
   add_archive(env, std::move(archive));
-  threads_ = std::make_unique<Threads>(*member_, io_, core_, *watch_, readers_, archiver_.get(), [this, &env] { renew_self_signed(config_, env, logger_); });
+  threads_ = std::make_unique<Threads>(*member_, io_, core_, *watch_, readers_, *diagnostics_, archiver_.get(), [this, &env] { renew_self_signed(config_, env, logger_); });
   if (on_peer_port) on_peer_port({*member_, [this] { threads_->core().wake(); }});
   if (network_)
     network_->start(*member_, *hasher_, {.on_messages = [this] { threads_->core().heard_peers(); }, .on_removed = on_removed, .on_diverged = [this, &env] { turn_away(env); },
@@ -512,6 +514,8 @@ void Server::Running::add_services(std::uint64_t seed) {
   }
   grpc_.set_observer(grpc_metrics_.get());
   metrics_page_ = std::make_unique<MetricsPage>(basics, cluster, storage, *watch_, *grpc_metrics_, client_versions_, network_.get(), tls_, audit_log_.get());
+  diagnostics_.emplace(*member_, *watch_);
+  metrics_page_->add([this](Families& families) { diagnostics_->collect(families); });
   add_endpoints(http_, basics, cluster, storage, *metrics_page_, readers_);
   gateway_.pass_on_certificates([this](const net::HttpRequest& request) { return certificate_names_caller(request, config_); });
   if (config_.enable_grpc_gateway) gateway_.add_to(http_);

@@ -9,18 +9,20 @@ namespace {
 constexpr base::Duration kPurgeInterval = std::chrono::seconds(30);
 constexpr base::Duration kMemoryInterval = std::chrono::seconds(1);
 constexpr base::Duration kMomentInterval = std::chrono::seconds(1);
+constexpr base::Duration kDiagnosticsInterval = std::chrono::seconds(1);
 
 void name_thread(const char* name) { pthread_setname_np(pthread_self(), name); }
 
 }  // namespace
 
-Threads::Threads(Member& member, net::IoThreads& io, net::IoThreads& core_io, WatchService& watch, ReaderPool& readers, Archiver* archiver,
-                 std::function<void()> renew_certificates)
+Threads::Threads(Member& member, net::IoThreads& io, net::IoThreads& core_io, WatchService& watch, ReaderPool& readers, Diagnostics& diagnostics,
+                 Archiver* archiver, std::function<void()> renew_certificates)
     : member_(member),
       io_(io),
       core_io_(core_io),
       watch_(watch),
       readers_(readers),
+      diagnostics_(diagnostics),
       archiver_(archiver),
       renew_certificates_(std::move(renew_certificates)),
       core_(member, io, core_io[0], [this](base::Instant now) { do_chores(now); }),
@@ -65,6 +67,10 @@ void Threads::do_chores(base::Instant now) {
     next_purge_ = now + kPurgeInterval;
     static_cast<void>(readers_.run([this] { purge(); }));
     static_cast<void>(readers_.run([this] { renew_certificates_(); }));
+  }
+  if (now >= next_sample_) {
+    next_sample_ = now + kDiagnosticsInterval;
+    diagnostics_.sample(now);
   }
   if (archiver_ && now >= next_moment_) {
     next_moment_ = now + kMomentInterval;

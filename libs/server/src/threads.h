@@ -13,6 +13,7 @@
 
 #include "archive/archiver.h"
 #include "core.h"
+#include "diagnostics/diagnostics.h"
 #include "free_memory.h"
 
 namespace etcdpp::server {
@@ -22,8 +23,8 @@ class Threads {
  public:
   /// `core_io` has one loop, with Core::kSpareThreads. `archiver` is null without --wal-archive. The thread `reader` runs
   /// `renew_certificates` twice a minute.
-  Threads(Member& member, net::IoThreads& io, net::IoThreads& core_io, WatchService& watch, ReaderPool& readers, Archiver* archiver,
-          std::function<void()> renew_certificates);
+  Threads(Member& member, net::IoThreads& io, net::IoThreads& core_io, WatchService& watch, ReaderPool& readers, Diagnostics& diagnostics,
+          Archiver* archiver, std::function<void()> renew_certificates);
   ~Threads();
 
   void start();
@@ -44,6 +45,7 @@ class Threads {
   net::IoThreads& core_io_;
   WatchService& watch_;
   ReaderPool& readers_;
+  Diagnostics& diagnostics_;
   Archiver* const archiver_;
   const std::function<void()> renew_certificates_;
   Core core_;
@@ -55,6 +57,7 @@ class Threads {
   base::Instant next_purge_;
   base::Instant next_memory_look_;
   base::Instant next_moment_{};
+  base::Instant next_sample_{};
   PeakWatch peak_;
 };
 

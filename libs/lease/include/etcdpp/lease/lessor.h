@@ -93,6 +93,8 @@ class Lessor {
   /// Returns 0 if the key has no lease.
   LeaseId lease_of(base::BytesView key) const;
   std::size_t size() const { return leases_.size(); }
+  /// The size of the keys and values of all rows, without the few bytes of their checkpoints.
+  std::uint64_t row_bytes() const { return row_bytes_; }
   std::size_t attached_keys() const { return items_.size(); }
   /// The attached keys in the order of their bytes. Empty for an unknown lease.
   std::vector<base::Bytes> keys(LeaseId id) const;
@@ -214,6 +216,7 @@ class Lessor {
   const std::int64_t min_ttl_seconds_;
   LeaseRows& rows_;
   Leases leases_;
+  std::uint64_t row_bytes_ = 0;
   Items items_;
   bool primary_ = false;
   std::uint64_t offered_ = 0;
