@@ -46,6 +46,7 @@ target_sources(etcdpp_ctl PRIVATE
   findings/members.cc findings/quota.cc findings/repairs.cc findings/space.cc findings/unchecked.cc
   probes/endpoint_answer.cc probes/key_sizes.cc probes/obstacle.cc)
 target_sources(etcdpp_ctl PRIVATE stores/unfinished_restore.cc)
+target_sources(etcdpp_ctl PRIVATE findings/clients.cc findings/identity.cc probes/peer_urls.cc probes/progress.cc)
 target_include_directories(etcdpp_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(etcdpp_ctl
   PUBLIC etcdpp::client etcdpp::mvcc etcdpp::recovery etcdpp::datadir etcdpp::kubernetes
@@ -76,6 +77,7 @@ etcdpp_add_test(etcdppctl_test
   DEPS etcdpp_ctl)
 
 etcdpp_add_test(findings_test SOURCES findings/findings_test.cc probes/key_sizes_test.cc probes/scraped_metrics_test.cc
+  probes/peer_urls_test.cc probes/progress_test.cc
   DEPS etcdpp_ctl)
 etcdpp_add_test(undelete_test SOURCES undelete/plan_test.cc DEPS etcdpp_ctl)
 etcdpp_add_test(scratch_directory_test SOURCES system/scratch_directory_test.cc DEPS etcdpp_ctl)

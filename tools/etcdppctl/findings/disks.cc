@@ -4,6 +4,7 @@
 
 #include <etcdpp/state/disk_space.h>
 
+#include "probes/progress.h"
 #include "rules.h"
 #include "space.h"
 #include "text/go_text.h"
@@ -11,8 +12,6 @@
 namespace etcdpp::ctl {
 namespace {
 
-/// After this wait, a member also fails its readiness probe.
-constexpr std::int64_t kStalledCommitSeconds = 5;
 /// Compacting a smaller history would free no space beyond the database's reserve.
 constexpr std::int64_t kWorthwhileHistoryBytes = 12 << 20;
 
@@ -35,13 +34,13 @@ void diagnose_disk(const MemberAnswer& answer, Findings& found) {
                      {answer.subject()},
                      fmt::format("The disk of {} {}.{} Free space there. The member then resumes automatically.",
                                  answer.title(), fullness, share)});
-  } else if (metrics.wal_write_pending_seconds >= kStalledCommitSeconds) {
+  } else if (metrics.wal_write_pending_seconds >= kStalledSeconds) {
     found.push_back({"disk-stalls",
                      {answer.subject()},
                      fmt::format("The disk of {} stalls: a WAL write has been waiting for {} seconds. Check that disk, "
                                  "and what else uses it.",
                                  answer.title(), metrics.wal_write_pending_seconds)});
-  } else if (metrics.commit_overdue_seconds >= kStalledCommitSeconds) {
+  } else if (metrics.commit_overdue_seconds >= kStalledSeconds) {
     found.push_back(
         {"disk-stalls",
          {answer.subject()},
@@ -63,12 +62,25 @@ Finding deleted_files(const ClusterReport& report, const MemberAnswer& answer) {
 
 /// Only the leader's wait counts, because a follower also waits if nothing but its own disk is slow.
 void diagnose_quorum_wait(const MemberAnswer& answer, Findings& found) {
-  if (!answer.metrics.leads || answer.metrics.quorum_wait_seconds < kStalledCommitSeconds) return;
+  if (!answer.metrics.leads || answer.metrics.quorum_wait_seconds < kStalledSeconds) return;
   found.push_back({"writes-stalled",
                    {},
                    fmt::format("Writes have been waiting for a quorum to store them for {} seconds. Check the disks of "
                                "the members, and the network between them.",
                                answer.metrics.quorum_wait_seconds)});
+}
+
+/// This also covers etcd and older releases, which do not report what a write waits for.
+void diagnose_unapplied_writes(const ClusterReport& report, Findings& found) {
+  std::vector<std::string> subjects;
+  for (const MemberAnswer& answer : report.members)
+    if (answer.writes_stalled) subjects.push_back(answer.subject());
+  if (subjects.empty() || std::ranges::count(found, FindingId("writes-stalled"), &Finding::id) != 0) return;
+  found.push_back(
+      {"writes-stalled", subjects,
+       fmt::format("Writes have been waiting at {} for {} seconds, and none was applied. Check the disks of "
+                   "the members, and the network between them.",
+                   join_names(subjects), kStalledSeconds)});
 }
 
 /// The history is offered only if it is most of a database.
@@ -98,6 +110,7 @@ void diagnose_disks(const ClusterReport& report, Findings& found) {
     diagnose_disk(answer, found);
     diagnose_quorum_wait(answer, found);
   }
+  diagnose_unapplied_writes(report, found);
   if (disks_refuse_puts(report)) found.push_back(puts_refused(report));
 }
 

@@ -16,7 +16,7 @@ void diagnose_answering_endpoint(const ClusterReport& report, const EndpointAnsw
                                  "endpoints see different keys. Correct the endpoints, or the data directory and the "
                                  "settings of that member.",
                                  answer.endpoint, header.cluster_id(), report.cluster_id)});
-  } else if (report.lists_members() && !report.find(header.member_id())) {
+  } else if (report.lists_members() && !report.find(header.member_id()) && !find_split(report)) {
     found.push_back(
         {"removed-member",
          {answer.endpoint},

@@ -40,6 +40,7 @@ MemberAnswer sound_member(std::uint64_t id) {
   answer.metrics = {.program = "etcdpp", .id = id, .has_diagnostics = true, .has_leader = true, .leads = id == 1};
   for (const std::uint64_t peer : {1, 2, 3})
     if (peer != id) answer.metrics.peers[peer] = {true, true, 0.1, kNone, "", 0};
+  answer.metrics.run_id = "run" + std::to_string(id);
   answer.clock = ClockReading{0, 1};
   answer.read_error = "";
   answer.hash.emplace().set_hash(5);
@@ -342,9 +343,72 @@ std::vector<Trouble> troubles_of_data() {
   };
 }
 
+/// Two connections of one program at m2, which together hold `held` watchers and as many leases.
+void add_client(Report& report, double held) {
+  usage::Report clients{.window_seconds = 10};
+  for (const char* address : {"10.0.0.7:5001", "10.0.0.7:5002"}) {
+    const usage::ClientRef name = std::make_shared<usage::Client>(usage::Client{.address = address});
+    clients.clients.push_back({name, {.calls = 9, .watchers = held / 2, .leases = held / 2}});
+  }
+  usage::PrefixRow row{.prefix = "/jobs/", .traffic = {9, 900}};
+  row.clients.push_back({clients.clients[0].client, row.traffic});
+  clients.writes.push_back(row);
+  clients.watchers.push_back(row);
+  report.clients = clients;
+  m(report, 2).clients = clients;
+}
+
+/// Each of these has one finding, which names the client and its prefix.
+std::vector<Trouble> troubles_of_clients() {
+  return {
+      {{"overloaded"}, [](Report& r) { add_client(r, 0), m(r, 2).clients->congested_seconds = 10; }},
+      {{"watcher-leak"}, [](Report& r) { add_client(r, 1500), m(r, 2).metrics.watcher_growth_per_second = 9; }},
+      {{"lease-leak"}, [](Report& r) { add_client(r, 1500), m(r, 1).metrics.lease_growth_per_second = 0.1; }},
+      {{"quota-growth"}, [](Report& r) { add_client(r, 0), m(r, 3).metrics.quota_full_in_seconds = 600; }},
+      {{"quota-leases"},
+       [](Report& r) {
+         add_client(r, 1500), raise(r, "NOSPACE"), fill(r, 1000, 1000, 1);
+         r.keys->other = {.leases = 1500, .lease_bytes = 950 * kMegabyte};
+         r.keys->history_bytes = 1000;
+       }},
+  };
+}
+
+/// m1 also answers at a second address.
+ScrapedMetrics& second_endpoint(Report& report) {
+  report.given = {m(report, 1), m(report, 1)};
+  report.given[1].endpoint = report.given[1].url = "http://10.0.0.9:2379";
+  return report.given[1].metrics;
+}
+
+std::vector<Trouble> troubles_of_evidence() {
+  return {
+      {{}, [](Report& r) { second_endpoint(r).start_seconds = 1; }},
+      {{"duplicate-member"}, [](Report& r) { second_endpoint(r).run_id = "other"; }},
+      {{"duplicate-member"}, [](Report& r) { m(r, 1).metrics.run_id.clear(), second_endpoint(r).start_seconds = 1; }},
+      {{"cluster-split"},
+       [](Report& r) {
+         m(r, 1).members.emplace().add_members()->set_id(1);
+         m(r, 2).status->set_leader(2);
+         r.given.push_back(m(r, 2));
+         r.members.resize(1);
+       }},
+      {{"one-time-flag"}, [](Report& r) { m(r, 2).metrics.one_time_flags.emplace_back("force-new-cluster"); }},
+      {{"wrong-peer-url"}, [](Report& r) { m(r, 2).peer_url_match = PeerUrlMatch::kDifferent; }},
+      {{}, [](Report& r) { m(r, 2).peer_url_match = PeerUrlMatch::kUnresolved; }},
+      {{"writes-stalled"}, [](Report& r) { m(r, 2).writes_stalled = true; }},
+      {{"writes-stalled"}, [](Report& r) { m(r, 2).writes_stalled = true, m(r, 1).metrics.quorum_wait_seconds = 9; }},
+      {{"quota-users"}, [](Report& r) { fill(r, 900, 900, 1), r.keys->other.auth_bytes = 890 * kMegabyte; }},
+      // A short wait, a large but constant number, and growth that is spread over many clients are all normal.
+      {{}, [](Report& r) { add_client(r, 100'000), m(r, 2).clients->congested_seconds = 1; }},
+      {{}, [](Report& r) { add_client(r, 10), m(r, 2).metrics.watcher_growth_per_second = 100; }},
+  };
+}
+
 std::vector<Trouble> all_troubles() {
   std::vector<Trouble> all;
-  for (const auto& some : {troubles_of_access(), troubles_of_members(), troubles_of_time(), troubles_of_data()})
+  for (const auto& some : {troubles_of_access(), troubles_of_members(), troubles_of_time(), troubles_of_data(),
+                           troubles_of_clients(), troubles_of_evidence()})
     all.insert(all.end(), some.begin(), some.end());
   return all;
 }
@@ -461,9 +525,17 @@ TEST_CASE("findings: the member at fault is named, with the evidence") {
           m(r, 1).clock = {600, 1};
           for (auto& [id, peer] : m(r, 1).metrics.peers) peer.clock_ahead_seconds = -600;
         }).what.starts_with("The clock of m1 is 10m0s ahead of the others"));
-  CHECK(first([](Report& r) { fill(r, 900, 900, 100); })
-            .what.contains(
-                "Current keys take 100 MB, and the history up to 800 MB. The largest prefix is \"/logs/\" (100 MB)."));
+  CHECK(
+      first([](Report& r) { fill(r, 990, 950, 100), r.keys->other = {7, 30 * kMegabyte, 20 * kMegabyte}; })
+          .what.contains("Current keys take 100 MB, and the history up to 800 MB. Free pages take 40 MB, leases 30 MB "
+                         "(7 leases) and users with their roles 20 MB. The largest prefix is \"/logs/\" (100 MB)."));
+}
+
+TEST_CASE("findings: a client that causes trouble is named, with its prefix") {
+  for (const Trouble& trouble : troubles_of_clients()) {
+    const std::string what = with(trouble.cause).findings.at(0).what;
+    CHECK_MESSAGE((what.contains("10.0.0.7:500") && what.contains("/jobs/")), what);
+  }
 }
 
 TEST_CASE("findings: only a member without any sign of life, or with wrong keys, may be replaced") {
@@ -489,11 +561,12 @@ TEST_CASE("findings: what was not checked is said, with the reason") {
     m(r, 3).hash.reset();
     m(r, 3).hash_error = "it is denied";
   }));
-  REQUIRE(notes.size() == 4);
+  REQUIRE(notes.size() == 5);
   CHECK(notes[0].ends_with("of m1 are not checked, because its /metrics cannot be read: HTTP status 404."));
   CHECK(notes[1].contains("of m2 are not checked, because etcd does not report them"));
   CHECK(notes[2].contains("not compared, because it is denied"));
   CHECK(notes[3].starts_with("m3 has repaired itself 24 hours ago."));
+  CHECK(begins_like(notes[4], "The one-time flags, … of m1 are not checked"));
 }
 
 }  // namespace etcdpp::ctl

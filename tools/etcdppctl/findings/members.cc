@@ -67,6 +67,8 @@ void diagnose_descriptors(const MemberAnswer& answer, Findings& found) {
 }
 
 void diagnose_member_lists(const ClusterReport& report, Findings& found) {
+  // In a split cluster, the operator must choose which list is right.
+  if (find_split(report)) return;
   std::map<std::uint64_t, bool> newest;
   for (const MemberAnswer& answer : report.members) newest[answer.member.id()] = answer.member.islearner();
   for (const MemberAnswer& answer : report.members)

@@ -4,6 +4,7 @@
 
 #include "rules.h"
 #include "space.h"
+#include "text/counted.h"
 
 namespace etcdpp::ctl {
 namespace {
@@ -50,17 +51,49 @@ Finding with_defragmentation(const ClusterReport& report, const SpaceVerdict& ve
   return with_commands(std::move(finding), commands, obstacle);
 }
 
+std::string quota_forecast_text(const MemberAnswer& answer) {
+  constexpr std::int64_t kMinute = 60, kHour = 3600;
+  const std::int64_t seconds = answer.metrics.quota_full_in_seconds;
+  const std::string when = seconds < 2 * kMinute ? counted(seconds, "second")
+                           : seconds < 2 * kHour ? counted(seconds / kMinute, "minute")
+                                                 : counted(seconds / kHour, "hour");
+  const double per_minute = std::clamp(answer.metrics.quota_growth_bytes_per_second * kMinute, 0.0, 1e18);
+  return fmt::format("At its present growth of {} per minute, the database of {} will be full in about {}.",
+                     size_text(static_cast<std::int64_t>(per_minute)), answer.title(), when);
+}
+
+/// Sentences that name the client that fills the database, if the members tell it.
+std::string culprit_text(const ClusterReport& report, const MemberAnswer& answer) {
+  const bool by_leases = report.keys && report.keys->other.lease_bytes > answer.status->dbsizeinuse() / 2;
+  return by_leases ? lease_holder_text(report) : writer_text(report);
+}
+
+Finding growing(const ClusterReport& report, const MemberAnswer& answer) {
+  const bool by_history =
+      report.keys && report.keys->error.empty() && history_bytes(report, answer) > answer.status->dbsizeinuse() / 2;
+  return {"quota-growth",
+          {answer.subject()},
+          fmt::format("{} The whole cluster then refuses writes.{} {} Slow down or stop the writer, {}or start the "
+                      "members with a larger --quota-backend-bytes.",
+                      quota_forecast_text(answer), culprit_text(report, answer), space_text(report, answer),
+                      by_history ? "keep less history with --auto-compaction-retention, " : "")};
+}
+
 Finding short_of_quota(const ClusterReport& report, const SpaceVerdict& verdict) {
   const bool alarm = report.has_alarm(etcdserverpb::NOSPACE);
   std::vector<std::string> subjects;
   subjects.reserve(verdict.short_of_space.size());
   for (const MemberAnswer* answer : verdict.short_of_space) subjects.push_back(answer->subject());
+  const MemberAnswer& fullest = *verdict.short_of_space.front();
+  std::string evidence = space_text(report, fullest);
+  if (const MemberAnswer* first = first_to_fill(report); first && !alarm) evidence += " " + quota_forecast_text(*first);
+  evidence += culprit_text(report, fullest);
   const auto finding = [&](FindingId id, std::string_view cause, std::string_view advice) -> Finding {
     return {id, subjects,
             fmt::format("{} the quota of {}{}. {} {}", cause, join_names(subjects),
                         alarm ? ", so the whole cluster refuses writes (alarm NOSPACE)"
                               : " soon. At the limit, the whole cluster refuses writes",
-                        space_text(report, *verdict.short_of_space.front()), advice)};
+                        evidence, advice)};
   };
   if (verdict.remedy == Remedy::kDefragment)
     return with_defragmentation(
@@ -70,6 +103,14 @@ Finding short_of_quota(const ClusterReport& report, const SpaceVerdict& verdict)
     return finding("quota-differs", "The data fill only",
                    fmt::format("{} has enough space with --quota-backend-bytes={}. Start all members with that.",
                                other->title(), quota_of(*other)));
+  if (verdict.remedy == Remedy::kFewerKeys && largest_content(report) == Content::kLeases)
+    return finding("quota-leases", "Leases fill",
+                   "Stop the client that grants them. Revoke those that it does not need, which deletes their keys, or "
+                   "start the members with a larger --quota-backend-bytes. Then run `status` again.");
+  if (verdict.remedy == Remedy::kFewerKeys && largest_content(report) == Content::kUsers)
+    return finding("quota-users", "Users and roles fill",
+                   "Delete those that are not needed, or start the members with a larger --quota-backend-bytes. Then "
+                   "run `status` again.");
   if (verdict.remedy == Remedy::kFewerKeys)
     return finding("quota-keys", "Current keys fill",
                    "Start the members with a larger --quota-backend-bytes, or delete keys. Then run `status` again.");
@@ -102,7 +143,11 @@ void diagnose_free_pages(const ClusterReport& report, const MemberAnswer& answer
 void diagnose_quota(const ClusterReport& report, Findings& found) {
   const SpaceVerdict verdict = judge_space(report);
   if (verdict.remedy != Remedy::kNone) return found.push_back(short_of_quota(report, verdict));
-  if (report.has_alarm(etcdserverpb::NOSPACE)) found.push_back(alarm_left(report));
+  if (report.has_alarm(etcdserverpb::NOSPACE)) {
+    found.push_back(alarm_left(report));
+  } else if (const MemberAnswer* first = first_to_fill(report)) {
+    found.push_back(growing(report, *first));
+  }
   for (const MemberAnswer& answer : report.members)
     if (answer.status) diagnose_free_pages(report, answer, found);
 }

@@ -35,9 +35,19 @@ void diagnose_quota(const ClusterReport& report, Findings& found);
 void diagnose_archives(const ClusterReport& report, Findings& found);
 /// Replication lag, file descriptors, and differences in member lists and versions.
 void diagnose_members(const ClusterReport& report, Findings& found);
+/// Duplicate members, split clusters, wrong peer URLs, and one-time flags that are left on.
+void diagnose_identity(const ClusterReport& report, Findings& found);
+/// Overload, and leaks of watchers and leases.
+void diagnose_clients(const ClusterReport& report, Findings& found);
 
 // The rules share the following.
 
+/// The finding that endpoints with this cluster's ID form two clusters, if they do.
+std::optional<Finding> find_split(const ClusterReport& report);
+/// A sentence that names the prefix with the most written bytes, and its writer. It is empty or begins with a space.
+std::string writer_text(const ClusterReport& report);
+/// The same for the client with the most leases.
+std::string lease_holder_text(const ClusterReport& report);
 /// Whether the endpoint is a learner that rejected the login, and no voter could supply a token instead.
 bool is_lone_learner(const EndpointAnswer& answer);
 /// Whether diagnose_access() reports this obstacle.

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "rules.h"
+#include "text/counted.h"
 #include "text/go_text.h"
 
 namespace etcdpp::ctl {
@@ -12,6 +13,8 @@ namespace {
 
 /// The default of --max-request-bytes.
 constexpr std::int64_t kLargeWriteBytes = 3 << 19;
+/// Rows never take more than this multiple of their size in pages.
+constexpr std::int64_t kMaxSlackFactor = 4;
 
 std::int64_t largest_key_bytes(const ClusterReport& report) {
   return report.keys ? report.keys->largest_bytes : 0;
@@ -21,13 +24,12 @@ bool has_ample_space(const ClusterReport& report, std::int64_t bytes, std::int64
   return quota <= 0 || bytes <= quota - std::max(quota / 5, largest_key_bytes(report));
 }
 
-/// What the present keys take, with the slack of their pages. After a compaction, etcd counts the freed pages as used
-/// until its next commits, and none come during an alarm.
+/// What the present keys, leases and users take, with the slack of their pages. After a compaction, etcd counts the
+/// freed pages as used until its next commits, and none come during an alarm.
 std::int64_t present_bytes(const ClusterReport& report, const MemberAnswer& answer) {
-  constexpr std::int64_t kMaxSlackFactor = 4;
   const std::int64_t rest = answer.status->dbsizeinuse() - history_bytes(report, answer);
   if (answer.metrics.program == "etcdpp" || report.keys->has_history || !report.keys->error.empty()) return rest;
-  return std::min(rest, kMaxSlackFactor * report.keys->bytes);
+  return std::min(rest, kMaxSlackFactor * (report.keys->bytes + report.keys->other.bytes()));
 }
 
 using SpaceTest = bool (*)(const ClusterReport&, std::int64_t bytes, std::int64_t quota);
@@ -55,15 +57,35 @@ SpaceVerdict verdict_by(const ClusterReport& report, SpaceTest is_enough) {
   return verdict;
 }
 
+/// The sentence about the parts of the file that are neither keys nor history.
+std::string other_contents_text(const ClusterReport& report, const MemberAnswer& answer) {
+  const OtherRows& other = report.keys->other;
+  const std::int64_t used = present_bytes(report, answer) + history_bytes(report, answer);
+  std::vector<std::string> parts{"Free pages take " + size_text(answer.status->dbsize() - used)}, unknown;
+  if (other.leases) {
+    parts.push_back(fmt::format("leases {} ({})", size_text(other.lease_bytes), counted(*other.leases, "lease")));
+  } else {
+    unknown.emplace_back("leases");
+  }
+  if (other.auth_bytes) {
+    parts.push_back("users with their roles " + size_text(*other.auth_bytes));
+  } else {
+    unknown.emplace_back("users");
+  }
+  return " " + join_names(parts) + (unknown.empty() ? "" : "; " + join_names(unknown) + " are counted as keys") + ".";
+}
+
 std::string contents_text(const ClusterReport& report, const MemberAnswer& answer) {
   if (!report.keys) return "";
   const KeySizes& keys = *report.keys;
   const std::int64_t history = history_bytes(report, answer);
-  std::string text = fmt::format(" Current keys take {}, and the history {}.", size_text(present_bytes(report, answer)),
+  const std::int64_t key_bytes = std::max(present_bytes(report, answer) - keys.other.bytes(), keys.bytes);
+  std::string text = fmt::format(" Current keys take {}, and the history {}.", size_text(key_bytes),
                                  history > 0 ? (keys.history_bytes ? "" : "up to ") + size_text(history) : "nothing");
   if (!keys.error.empty())
     text = fmt::format(" The keys could not all be measured ({}){}.", keys.error,
                        keys.bytes > 0 ? ", but take at least " + size_text(keys.bytes) : "");
+  text += other_contents_text(report, answer);
   std::vector<std::string> prefixes;
   prefixes.reserve(keys.prefixes.size());
   for (const PrefixSize& one : keys.prefixes)
@@ -87,7 +109,10 @@ std::int64_t counted_bytes(const MemberAnswer& answer) {
 std::int64_t history_bytes(const ClusterReport& report, const MemberAnswer& answer) {
   if (!report.keys || !report.keys->has_history) return 0;
   const KeySizes& keys = *report.keys;
-  const std::int64_t in_use = std::max(answer.status->dbsizeinuse(), keys.bytes);
+  const std::int64_t in_use = std::max(answer.status->dbsizeinuse() - keys.other.bytes(), keys.bytes);
+  // An error in the estimate for many leases must not be blamed on a small history.
+  if (keys.history_bytes && keys.other.bytes() > keys.bytes + *keys.history_bytes)
+    return std::min(in_use - keys.bytes, *keys.history_bytes);
   if (!keys.history_bytes || keys.bytes == 0) return in_use - keys.bytes;
   // Old and present rows share the slack of the pages.
   const double share = static_cast<double>(*keys.history_bytes) / static_cast<double>(*keys.history_bytes + keys.bytes);
@@ -111,8 +136,24 @@ bool disks_refuse_puts(const ClusterReport& report) {
   });
 }
 
+const MemberAnswer* first_to_fill(const ClusterReport& report) {
+  const MemberAnswer* first = nullptr;
+  for (const MemberAnswer& answer : report.members) {
+    const std::int64_t seconds = answer.metrics.quota_full_in_seconds;
+    if (answer.status && seconds > 0 && (!first || seconds < first->metrics.quota_full_in_seconds)) first = &answer;
+  }
+  return first;
+}
+
+Content largest_content(const ClusterReport& report) {
+  if (!report.keys) return Content::kKeys;
+  const std::int64_t leases = report.keys->other.lease_bytes, users = report.keys->other.auth_bytes.value_or(0);
+  if (report.keys->bytes >= std::max(leases, users)) return Content::kKeys;
+  return leases >= users ? Content::kLeases : Content::kUsers;
+}
+
 bool is_short_of_space(const ClusterReport& report) {
-  return report.has_alarm(etcdserverpb::NOSPACE) || disks_refuse_puts(report) ||
+  return report.has_alarm(etcdserverpb::NOSPACE) || disks_refuse_puts(report) || first_to_fill(report) ||
          judge_space(report).remedy != Remedy::kNone;
 }
 

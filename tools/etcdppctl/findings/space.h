@@ -15,7 +15,7 @@ enum class Remedy {
   kNone,        ///< all members have enough space, so an alarm only needs to be cleared
   kDefragment,  ///< free pages fill the files, which counts only in etcd
   kCompact,     ///< old revisions must be compacted
-  kFewerKeys,   ///< the current keys need the space, so only deletions or a larger quota help
+  kFewerKeys,   ///< current keys, leases or users need the space, so only deletions or a larger quota help
   kUnknown,     ///< the keys or the quota are not known
 };
 
@@ -29,7 +29,15 @@ struct SpaceVerdict {
 /// remedy frees that much during a NOSPACE alarm, the first one that satisfies takes_writes() is chosen.
 SpaceVerdict judge_space(const ClusterReport& report);
 
-/// Whether the keys should be measured: a quota is near, or the cluster refuses puts.
+/// The member that expects to reach its quota first, or null.
+const MemberAnswer* first_to_fill(const ClusterReport& report);
+
+/// The kinds of data that a compaction does not remove.
+enum class Content { kKeys, kLeases, kUsers };
+/// The kind that takes the most space, as far as that was measured.
+Content largest_content(const ClusterReport& report);
+
+/// Whether the keys should be measured: a quota is near or will be reached soon, or the cluster refuses puts.
 bool is_short_of_space(const ClusterReport& report);
 /// Whether the cluster refuses puts because no quorum has disk space.
 bool disks_refuse_puts(const ClusterReport& report);

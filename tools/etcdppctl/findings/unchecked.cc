@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <cstdlib>
+#include <map>
 
 #include <fmt/format.h>
 
@@ -31,6 +32,26 @@ void note_missing_metrics(const ClusterReport& report, std::vector<std::string>&
   if (!older.empty())
     notes.push_back("Whether the certificates of " + join_names(older) +
                     " are suitable is not checked, because that release does not report it.");
+}
+
+void note_unreported_state(const ClusterReport& report, std::vector<std::string>& notes) {
+  std::vector<std::string> silent;
+  std::map<std::string, std::vector<std::string>> by_error;
+  for (const MemberAnswer& answer : report.members) {
+    if (answer.status && answer.metrics.run_id.empty()) silent.push_back(answer.title());
+    if (!answer.clients_error.empty()) by_error[answer.clients_error].push_back(answer.title());
+    const bool unset = answer.peer_url_match == PeerUrlMatch::kFlagUnset;
+    if (unset || answer.peer_url_match == PeerUrlMatch::kUnresolved)
+      notes.push_back(fmt::format("The peer URLs of {} are not checked, because {}.", answer.title(),
+                                  unset ? "it runs without --initial-advertise-peer-urls"
+                                        : "it advertises other host names, which cannot be resolved here"));
+  }
+  if (!silent.empty())
+    notes.push_back("The one-time flags, advertised peer URLs, pending fsyncs, database growth and clients of " +
+                    join_names(silent) + " are not checked, because only the metrics of a current etcdpp show them.");
+  for (const auto& [error, names] : by_error)
+    notes.push_back(
+        fmt::format("Overload and leaks by the clients of {} are not checked: {}.", join_names(names), error));
 }
 
 void note_hashes(const ClusterReport& report, std::vector<std::string>& notes) {
@@ -87,6 +108,7 @@ std::vector<std::string> notes_of(const ClusterReport& report) {
   note_hashes(report, notes);
   note_repairs(report, notes);
   note_archive(report, notes);
+  note_unreported_state(report, notes);
   for (const EndpointAnswer& answer : report.given)
     if (answer.obstacle == Obstacle::kGrpcProxy)
       notes.push_back("The endpoint " + answer.endpoint + " is a gRPC proxy. Where it forwards to is not checked.");

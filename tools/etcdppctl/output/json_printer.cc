@@ -143,6 +143,7 @@ class JsonPrinter final : public Printer {
       if (answer.status) member.raw("status", message_json(*answer.status));
       else member.text("error", answer.error).text("obstacle", std::string(name_of(answer.obstacle)));
       if (!answer.metrics.program.empty()) member.text("program", answer.metrics.program);
+      if (!answer.metrics.release.empty()) member.text("release", answer.metrics.release);
       return member.str();
     });
     const std::string problems = array(report.findings, [](const Finding& finding) {

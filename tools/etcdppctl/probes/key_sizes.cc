@@ -82,6 +82,16 @@ std::optional<std::int64_t> measure_history(client::Client& client, std::int64_t
   return read && whole ? std::optional(bytes) : std::nullopt;
 }
 
+OtherRows measure_other_rows(client::Client& client, const ScrapedMetrics& metrics, std::chrono::milliseconds limit) {
+  if (!metrics.run_id.empty()) return {metrics.leases, metrics.lease_bytes, metrics.auth_bytes};
+  // Users are not listed, because that request would be written to the WAL.
+  const auto listed = client.lease_leases({}, {.timeout = limit});
+  if (!listed) return {};
+  // A typical row has 38 bytes, and etcd leaves the pages of this bucket half empty.
+  const std::int64_t count = listed->leases_size(), bytes_per_lease = metrics.program == "etcdpp" ? 38 : 2 * 38;
+  return {.leases = count, .lease_bytes = count * bytes_per_lease};
+}
+
 }  // namespace
 
 // An empty store has the revision 1.
@@ -122,9 +132,10 @@ KeySizes KeyScale::sizes(std::int64_t revision) {
   return result;
 }
 
-KeySizes measure_keys(client::Client& client, std::int64_t compact_revision, std::int64_t in_use_bytes,
+KeySizes measure_keys(client::Client& client, const ScrapedMetrics& metrics, std::int64_t in_use_bytes,
                       std::chrono::milliseconds limit) {
-  KeyScale scale(compact_revision);
+  const OtherRows other = measure_other_rows(client, metrics, limit);
+  KeyScale scale(metrics.compact_revision);
   std::int64_t revision = 0;
   const auto started = std::chrono::steady_clock::now();
   const auto read = read_all_keys(client, limit, [&](const etcdserverpb::RangeResponse& part) {
@@ -132,10 +143,12 @@ KeySizes measure_keys(client::Client& client, std::int64_t compact_revision, std
     for (const mvccpb::KeyValue& key : part.kvs()) scale.add(key);
   });
   KeySizes sizes = scale.sizes(revision);
+  sizes.other = other;
   const auto is_late = [&] { return std::chrono::steady_clock::now() - started >= limit; };
-  // The slack of pages looks like history, but it is never three times the keys.
+  // The slack of pages looks like history, but it is never three times the rows.
   if (read && sizes.has_history && in_use_bytes <= kLargestWatchedBytes)
-    sizes.history_bytes = measure_history(client, compact_revision, revision, 3 * sizes.bytes, is_late);
+    sizes.history_bytes =
+        measure_history(client, metrics.compact_revision, revision, 3 * (sizes.bytes + other.bytes()), is_late);
   if (read) return sizes;
   const bool late = read.error().code == client::StatusCode::kDeadlineExceeded || is_late();
   sizes.error = late ? "that takes longer than --command-timeout" : client::description(read.error());

@@ -9,6 +9,8 @@
 
 #include <etcdserverpb/rpc.pb.h>
 
+#include "scraped_metrics.h"
+
 namespace etcdpp::client {
 class Client;
 }
@@ -20,7 +22,16 @@ struct PrefixSize {
   std::int64_t bytes = 0;
 };
 
-/// What the present keys take. A compaction frees the rest of what a database has in use.
+/// What a database holds besides keys and their history.
+struct OtherRows {
+  std::optional<std::int64_t> leases{};  ///< their number, if it is known
+  std::int64_t lease_bytes = 0;
+  std::optional<std::int64_t> auth_bytes{};  ///< users and roles, if the member reports them
+
+  std::int64_t bytes() const { return lease_bytes + auth_bytes.value_or(0); }
+};
+
+/// What the present keys take. A compaction frees the rest of what a database has in use, except for `other`.
 struct KeySizes {
   /// Why not all keys were read. The numbers are lower limits then.
   std::string error{};
@@ -32,6 +43,7 @@ struct KeySizes {
   /// database, or if that is large.
   std::optional<std::int64_t> history_bytes{};
   std::vector<PrefixSize> prefixes{};  ///< the three largest, in that order
+  OtherRows other{};
 };
 
 /// Adds up keys by the first two parts of their names. It keeps at most some thousand prefixes, and forgets small ones.
@@ -52,8 +64,8 @@ class KeyScale {
 };
 
 /// Reads all keys with their values from one member and, if it has little in use, their history. It gives up after
-/// `limit`.
-KeySizes measure_keys(client::Client& client, std::int64_t compact_revision, std::int64_t in_use_bytes,
+/// `limit`. The other rows come from the member's `metrics`, or else from its list of leases.
+KeySizes measure_keys(client::Client& client, const ScrapedMetrics& metrics, std::int64_t in_use_bytes,
                       std::chrono::milliseconds limit);
 
 }  // namespace etcdpp::ctl

@@ -44,8 +44,23 @@ constexpr std::pair<std::string_view, std::int64_t ScrapedMetrics::*> kNumbers[]
     {"etcdpp_quorum_wait_seconds", &ScrapedMetrics::quorum_wait_seconds},
     {"etcdpp_repair_received_bytes", &ScrapedMetrics::refilled_bytes},
     {"etcdpp_repair_last_timestamp_seconds", &ScrapedMetrics::last_repair_seconds},
+    {"etcd_server_proposals_applied_total", &ScrapedMetrics::applied_index},
+    {"etcd_server_proposals_committed_total", &ScrapedMetrics::committed_index},
+    {"etcd_server_proposals_pending", &ScrapedMetrics::pending_proposals},
+    {"etcd_server_proposals_failed_total", &ScrapedMetrics::failed_proposals},
+    {"etcdpp_leases", &ScrapedMetrics::leases},
+    {"etcdpp_db_lease_bytes", &ScrapedMetrics::lease_bytes},
+    {"etcdpp_db_auth_bytes", &ScrapedMetrics::auth_bytes},
+    {"etcdpp_quota_full_in_seconds", &ScrapedMetrics::quota_full_in_seconds},
     {"process_open_fds", &ScrapedMetrics::open_descriptors},
     {"process_max_fds", &ScrapedMetrics::max_descriptors},
+};
+
+constexpr std::pair<std::string_view, double ScrapedMetrics::*> kFractions[] = {
+    {"etcdpp_quota_growth_bytes_per_second", &ScrapedMetrics::quota_growth_bytes_per_second},
+    {"etcdpp_watcher_growth_per_second", &ScrapedMetrics::watcher_growth_per_second},
+    {"etcdpp_lease_growth_per_second", &ScrapedMetrics::lease_growth_per_second},
+    {"process_start_time_seconds", &ScrapedMetrics::start_seconds},
 };
 
 std::int64_t whole(const MetricSample& sample) {
@@ -63,6 +78,11 @@ void read_own_state(const MetricSample& sample, ScrapedMetrics& facts) {
   if (sample.name == "etcdpp_repair_refilling") facts.knows_repairs = true;
   if (sample.name == "etcdpp_archive_encryption_info") facts.archive_recipients = sample.label("recipients");
   if (sample.name == "etcdpp_time_seconds") facts.time_seconds = whole(sample);
+  if (sample.name == "etcdpp_build_info") facts.release = sample.label("version");
+  if (sample.name == "etcdpp_process_info") facts.run_id = sample.label("run_id");
+  if (sample.name == "etcdpp_advertised_peer_url_info") facts.advertised_peer_urls.push_back(sample.label("url"));
+  if (sample.name == "etcdpp_one_time_flag_enabled" && sample.value > 0)
+    facts.one_time_flags.push_back(sample.label("flag"));
   if (sample.name == "etcdpp_serving") {
     facts.has_diagnostics = true;
     facts.starting = sample.value == 0;
@@ -75,6 +95,8 @@ void read_own_state(const MetricSample& sample, ScrapedMetrics& facts) {
     if (sample.name == name) facts.*field = sample.value > 0;
   for (const auto& [name, field] : kNumbers)
     if (sample.name == name) facts.*field = whole(sample);
+  for (const auto& [name, field] : kFractions)
+    if (sample.name == name) facts.*field = sample.value;
 }
 
 CertificateFile& file_of(const MetricSample& sample, std::vector<CertificateFile>& files) {

@@ -76,6 +76,25 @@ struct ScrapedMetrics {
   std::int64_t open_descriptors = 0;
   std::int64_t max_descriptors = 0;
 
+  std::string release{};     ///< of etcdpp
+  double start_seconds = 0;  ///< when the process started, since 1970
+  std::int64_t applied_index = 0;
+  std::int64_t committed_index = 0;
+  std::int64_t pending_proposals = 0;
+  std::int64_t failed_proposals = 0;
+
+  /// A random ID of the process. If it is empty, the member exports none of the fields in this group.
+  std::string run_id{};
+  std::vector<std::string> advertised_peer_urls{};
+  std::vector<std::string> one_time_flags{};  ///< those that are set, such as "force-new-cluster"
+  std::int64_t leases = 0;
+  std::int64_t lease_bytes = 0;
+  std::int64_t auth_bytes = 0;
+  std::int64_t quota_full_in_seconds = 0;  ///< 0 if that is not expected soon
+  double quota_growth_bytes_per_second = 0;
+  double watcher_growth_per_second = 0;  ///< 0 unless it looks like a leak
+  double lease_growth_per_second = 0;    ///< the same
+
   std::vector<CertificateFile> certificates{};
   std::map<std::uint64_t, PeerFacts> peers{};
 

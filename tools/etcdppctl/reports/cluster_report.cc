@@ -116,6 +116,7 @@ std::vector<std::vector<std::string>> ClusterReport::rows() const {
       const auto milliseconds = std::chrono::duration_cast<std::chrono::milliseconds>(answer.took);
       row.insert(row.end(), {base::printable(status.version()), size_text(status.dbsize()), size_text(status.dbsizeinuse()), std::to_string(status.raftappliedindex()),
                              go_duration(std::max(milliseconds, std::chrono::milliseconds(1))), answer.metrics.program.empty() ? "unknown" : answer.metrics.program});
+      if (!answer.metrics.release.empty()) row.push_back(base::printable(answer.metrics.release));
     }
     row.resize(kReportHeadings.size(), "-");
     rows.push_back(std::move(row));

@@ -10,12 +10,14 @@
 
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/base/wire_texts.h>
+#include <etcdpp/usage/report.h>
 
 #include <etcdserverpb/rpc.pb.h>
 
 #include "finding.h"
 #include "probes/endpoint_answer.h"
 #include "probes/key_sizes.h"
+#include "probes/peer_urls.h"
 
 namespace etcdpp::ctl {
 
@@ -32,6 +34,12 @@ struct MemberAnswer : EndpointAnswer {
   std::string hash_error{};  ///< why there is none
   /// Two answers had the same applied index and revision, so these belong together.
   bool steady = false;
+  PeerUrlMatch peer_url_match = PeerUrlMatch::kNotCompared;
+  /// Writes were waiting, and the member applied nothing while await_progress() watched it.
+  bool writes_stalled = false;
+  /// What its clients did in the last seconds.
+  std::optional<usage::Report> clients{};
+  std::string clients_error{};  ///< why a member that should tell that has not
 
   /// "leader", "follower", "learner", "no leader", "diverged", "not started", "unknown" or "no answer".
   std::string role() const;
@@ -72,6 +80,8 @@ struct ClusterReport {
   std::vector<EndpointAnswer> given{};
   /// Measured only where space is short.
   std::optional<KeySizes> keys{};
+  /// What the clients of all members did in the last minute. It is empty unless space is short or leases leak.
+  usage::Report clients{};
   /// What the rules of the folder `findings` make of the answers, the most urgent first.
   std::vector<Finding> findings{};
   /// What could not be checked, in whole sentences.
@@ -126,7 +136,7 @@ struct ClusterReport {
   std::optional<std::string> obstacle_to_replacement(const MemberAnswer& lost) const;
 };
 
-inline const std::vector<std::string> kReportHeadings{"NAME", "ID", "CLIENT ADDRS", "ROLE", "VERSION", "DB SIZE", "IN USE", "RAFT INDEX", "ANSWERED IN", "PROGRAM"};
+inline const std::vector<std::string> kReportHeadings{"NAME", "ID", "CLIENT ADDRS", "ROLE", "VERSION", "DB SIZE", "IN USE", "RAFT INDEX", "ANSWERED IN", "PROGRAM", "RELEASE"};
 
 /// The notes, and the findings as numbered paragraphs, each followed by its commands. If there are none, it says so.
 std::string findings_text(const ClusterReport& report);

@@ -17,7 +17,7 @@ inline std::string runbook_of(FindingId id) {
   if (is_one_of({"member-damaged", "repair-running", "keys-differ", "keys-undecided", "alarm-corrupt"}))
     return "docs/runbooks/data-corruption.md";
   if (is_one_of({"quota-history", "quota-keys", "quota-unexplained", "quota-differs", "quota-free-pages", "fragmented",
-                 "alarm-left", "disk-full", "puts-refused"}))
+                 "alarm-left", "disk-full", "puts-refused", "quota-growth", "quota-leases", "quota-users"}))
     return "docs/runbooks/database-space-exceeded.md";
   if (is_one_of({"disk-stalls", "writes-stalled", "member-behind", "no-read"}))
     return "docs/runbooks/slow-disks-and-tuning.md";
@@ -33,6 +33,10 @@ inline std::string runbook_of(FindingId id) {
                  "member-out-of-reach", "member-hidden", "wrong-client-url", "peer-link", "member-cut-off",
                  "member-lists-differ"}))
     return "docs/operations/troubleshooting.md#members-and-the-network";
+  if (is_one_of({"duplicate-member", "cluster-split", "wrong-peer-url", "one-time-flag"}))
+    return "docs/operations/troubleshooting.md#after-a-restore-or-a-recovery";
+  if (is_one_of({"overloaded", "watcher-leak", "lease-leak"}))
+    return "docs/operations/troubleshooting.md#heavy-clients";
   return "docs/operations/troubleshooting.md#other-findings";
 }
 

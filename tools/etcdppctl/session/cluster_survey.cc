@@ -12,6 +12,8 @@
 #include "findings/findings.h"
 #include "findings/space.h"
 #include "printed_command.h"
+#include "probes/progress.h"
+#include "probes/usage_call.h"
 #include "session.h"
 #include "text/go_text.h"
 
@@ -30,6 +32,9 @@ constexpr auto kSlowAnswer = std::chrono::milliseconds(900);
 constexpr auto kLongestMeasuring = std::chrono::milliseconds(60'000);
 /// Each round may find new members, or wait for a silent one while the other answers grow old.
 constexpr int kMostRounds = 3;
+/// An overload should be current, while a writer that fills the database may pause.
+constexpr auto kOverloadWindow = std::chrono::seconds(10);
+constexpr auto kWriterWindow = std::chrono::seconds(60);
 
 std::chrono::milliseconds limit_of(client::CallOptions how) { return how.timeout.value_or(std::chrono::seconds(5)); }
 
@@ -95,7 +100,8 @@ std::string try_read(client::Client& client, client::CallOptions how) {
 
 /// Whether the report shows what an election, a start or a stop causes for a moment.
 bool may_pass(const ClusterReport& report) {
-  constexpr FindingId kPassing[] = {"no-majority", "peer-link", "member-out-of-reach", "member-cut-off", "no-leader", "member-not-serving", "no-read"};
+  constexpr FindingId kPassing[] = {"no-majority", "peer-link", "member-out-of-reach", "member-cut-off", "no-leader", "member-not-serving", "no-read",
+                                    "duplicate-member", "cluster-split"};
   return report.unsettled() || std::ranges::any_of(report.findings, [&](const Finding& finding) { return std::ranges::find(kPassing, finding.id) != std::end(kPassing); });
 }
 
@@ -221,6 +227,8 @@ void ClusterSurvey::look_closer(ClusterReport& report, client::CallOptions how) 
   const bool compares = report.answering_voters() > 1, affordable = small || report.has_alarm(pb::CORRUPT);
   std::vector<std::jthread> threads;
   for (MemberAnswer& answer : report.members) {
+    const std::vector<std::string> stored(answer.member.peerurls().begin(), answer.member.peerurls().end());
+    answer.peer_url_match = compare_peer_urls(stored, answer.metrics.advertised_peer_urls);
     if (!answer.status || answer.member.islearner()) continue;
     threads.emplace_back([&, &client = *lines_.at(answer.url).client] {
       if (answer.status->leader() != 0 && !answer.diverged()) answer.read_error = try_read(client, how);
@@ -233,12 +241,45 @@ void ClusterSurvey::look_closer(ClusterReport& report, client::CallOptions how) 
   }
 }
 
+void ClusterSurvey::ask_about_clients(ClusterReport& report, client::CallOptions how) {
+  const auto leaks_leases = [](const MemberAnswer& one) { return one.metrics.lease_growth_per_second > 0; };
+  const bool needs_culprit = is_short_of_space(report) || std::ranges::any_of(report.members, leaks_leases);
+  std::vector<usage::Report> parts(report.members.size());
+  std::vector<std::jthread> threads;
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    threads.emplace_back([&, i] {
+      MemberAnswer& answer = report.members[i];
+      if (!answer.status || answer.metrics.run_id.empty() || answer.member.islearner() || answer.diverged()) return;
+      client::Client& connection = *lines_.at(answer.url).client;
+      UsageAnswer recent = ask_usage(connection, answer.title(), kOverloadWindow, limit_of(how));
+      answer.clients = std::move(recent.report);
+      answer.clients_error = recent.error;
+      if (!answer.clients || !needs_culprit) return;
+      parts[i] = ask_usage(connection, answer.title(), kWriterWindow, limit_of(how)).report.value_or(*answer.clients);
+    });
+  }
+  threads.clear();
+  report.clients = usage::combine(std::move(parts));
+}
+
+void ClusterSurvey::confirm_progress(ClusterReport& report) const {
+  std::vector<std::jthread> threads;
+  for (MemberAnswer& answer : report.members) {
+    if (!answer.status) continue;
+    threads.emplace_back([this, &answer] {
+      ScrapedMetrics last = await_progress(answer.endpoint, options_.tls, answer.metrics);
+      answer.writes_stalled = writes_still_wait(answer.metrics, last);
+      answer.metrics = std::move(last);
+    });
+  }
+}
+
 void ClusterSurvey::measure(ClusterReport& report, std::chrono::milliseconds limit) {
   // The leader has enough to do.
   const std::vector<std::string> serving = report.serving_endpoints();
   if (serving.empty()) return;
   const MemberAnswer& answer = *std::ranges::find_if(report.members, [&](const MemberAnswer& one) { return one.status && one.endpoint == serving.back(); });
-  report.keys = measure_keys(*lines_.at(answer.url).client, answer.metrics.compact_revision, answer.status->dbsizeinuse(), limit);
+  report.keys = measure_keys(*lines_.at(answer.url).client, answer.metrics, answer.status->dbsizeinuse(), limit);
 }
 
 Outcome<ClusterReport> ClusterSurvey::ask(client::CallOptions how) {
@@ -273,8 +314,11 @@ Outcome<ClusterReport> ClusterSurvey::examine(client::CallOptions how, std::opti
     }
     report->findings = findings_of(*report);
   }
-  if (keys_limit && is_short_of_space(*report)) {
-    measure(*report, *keys_limit);
+  if (keys_limit) {
+    // Without a finding the cluster is called well, and that needs evidence.
+    if (report->findings.empty()) confirm_progress(*report);
+    ask_about_clients(*report, how);
+    if (is_short_of_space(*report)) measure(*report, *keys_limit);
     report->findings = findings_of(*report);
   }
   report->notes = notes_of(*report);

@@ -28,7 +28,7 @@ class ClusterSurvey {
   /// Like ask(), but it also tries a linearizable read, compares the hashes of small databases, and measures the keys if space
   /// is short. If what it finds may be over in a moment, it asks again after a second.
   Outcome<ClusterReport> examine(client::CallOptions how) { return examine(how, how.timeout); }
-  /// Without a `keys_limit`, the keys are not measured.
+  /// Without a `keys_limit`, it does not measure the keys, ask about clients, or wait for pending writes.
   Outcome<ClusterReport> examine(client::CallOptions how, std::optional<std::chrono::milliseconds> keys_limit);
 
  private:
@@ -46,6 +46,9 @@ class ClusterSurvey {
   /// Forgets the answers, but for those of addresses that were waited for in vain.
   void forget_answers();
   void look_closer(ClusterReport& report, client::CallOptions how);
+  void ask_about_clients(ClusterReport& report, client::CallOptions how);
+  /// Waits until whatever is pending at the members advances, or counts as stalled.
+  void confirm_progress(ClusterReport& report) const;
   void measure(ClusterReport& report, std::chrono::milliseconds limit);
   /// The same text for all ways to write one address.
   std::string identity_of(const std::string& endpoint) const;

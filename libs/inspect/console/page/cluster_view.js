@@ -37,7 +37,7 @@ function quotaBar({ dbSize = 0, dbSizeInUse = 0, dbSizeQuota = 0 }) {
 function memberCard(cluster, member, position) {
   const tone = toneOfRole[member.role] ?? "bad";
   const behind = cluster.readings.at(-1)?.members.find((each) => each.id === member.id)?.behind ?? 0;
-  const program = cluster.findings.members?.find((each) => each.id === member.id)?.program ?? "";
+  const { program = "", release = "" } = cluster.findings.members?.find((each) => each.id === member.id) ?? {};
   const status = member.status;
   const swatch = styled(h("i.swatch"), { background: colour(position) });
   return h(
@@ -51,6 +51,7 @@ function memberCard(cluster, member, position) {
       h(`span.badge.${tone}`, {}, member.role),
     ),
     h("p.dim", {}, [member.endpoint, status && `${program} ${status.version ?? ""}`].filter(Boolean).join(" · ")),
+    release && h("p.dim", {}, `release ${release}`),
     member.error && h("p.wrong", {}, member.error),
     status && [
       figures([

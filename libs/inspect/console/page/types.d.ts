@@ -71,6 +71,7 @@ interface Member {
   role: string;
   error?: string;
   program?: string;
+  release?: string;
   status?: {
     version?: string;
     raftTerm?: number;

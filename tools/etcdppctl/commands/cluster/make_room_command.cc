@@ -161,8 +161,11 @@ Outcome<> try_write(Session& session, client::Client& client) {
   }
 }
 
-std::unexpected<Failure> keys_need_the_quota(const MemberAnswer& answer, const std::string& consequence) {
-  return fail(kError, "the present keys fill the quota of " + answer.title() + ", so " + consequence + "; delete keys, or start the members with a larger --quota-backend-bytes, and repeat the command");
+std::unexpected<Failure> keys_need_the_quota(const ClusterReport& report, const MemberAnswer& answer, const std::string& consequence) {
+  const Content content = largest_content(report);
+  const std::string what = content == Content::kLeases ? "leases" : content == Content::kUsers ? "users and roles" : "keys";
+  return fail(kError, "the present " + what + " fill the quota of " + answer.title() + ", so " + consequence + (content == Content::kLeases ? "; revoke " : "; delete ") + what +
+                          ", or start the members with a larger --quota-backend-bytes, and repeat the command");
 }
 
 Outcome<> run_make_room(Session& session) {
@@ -180,7 +183,7 @@ Outcome<> run_make_room(Session& session) {
   const SpaceVerdict verdict = judge_space(*report);
   const MemberAnswer& fullest = verdict.short_of_space.empty() ? report->members.front() : *verdict.short_of_space.front();
   if (report->keys) out << base::printable(space_text(*report, fullest)) << "\n";
-  if (!full.empty() && verdict.remedy == Remedy::kFewerKeys) return keys_need_the_quota(fullest, "removing the history would not help, and nothing was changed");
+  if (!full.empty() && verdict.remedy == Remedy::kFewerKeys) return keys_need_the_quota(*report, fullest, "removing the history would not help, and nothing was changed");
   const RoomSteps steps = steps_for(*report, verdict.remedy);
   if (session.flags.boolean("dry-run")) {
     foretell(out, *report, steps, full);
@@ -203,7 +206,7 @@ Outcome<> run_make_room(Session& session) {
   if (auto done = await_room(session, *report); !done) return done;
   if (auto done = try_write(session, **client); !done) return done;
   for (const MemberAnswer& answer : report->members)
-    if (!full.empty() && !takes_writes(*report, counted_bytes(answer), quota_of(answer))) return keys_need_the_quota(answer, "the alarm is cleared, but the next large write raises it again");
+    if (!full.empty() && !takes_writes(*report, counted_bytes(answer), quota_of(answer))) return keys_need_the_quota(*report, answer, "the alarm is cleared, but the next large write raises it again");
   if (!full.empty()) out << "The alarm NOSPACE of " << alarms_text(full, *report) << " is cleared, and the cluster accepts writes again.\n";
   return {};
 }
