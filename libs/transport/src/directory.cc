@@ -44,6 +44,7 @@ void Directory::send(std::vector<raft::Message> messages) {
   for (raft::Message& message : messages) {
     if (Peer* const peer = find_peer(message.to)) peer->send(std::move(message));
     else if (Remote* const remote = find_remote(message.to)) remote->send(std::move(message));
+    else context_.report_not_sent(message);
   }
   for (const auto& [id, peer] : peers_) peer->flush();
 }

@@ -130,6 +130,23 @@ TEST_CASE("end of process: a peer whose port is gone lives as long as its own st
   CHECK(a.member.eventually([](const auto& seen) { return seen.ended == 1; }));
 }
 
+TEST_CASE("transport: a proposal that does not fit into a stream, or has an unknown recipient, comes back") {
+  test::Node a(1);
+  test::Node b(2);
+  a.transport->add_peer(2, {b.url()});
+  b.transport->add_peer(1, {a.url()});
+  REQUIRE(a.has_streams(4));
+  const auto proposal = [](raft::NodeId to, std::size_t bytes) {
+    raft::Message message = test::message_of(raft::MessageType::kProp, 1, to, 0);
+    message.entries.push_back({.data = base::SharedBytes(std::string(bytes, 'x'))});
+    return message;
+  };
+  a.transport->send({proposal(2, 1), proposal(2, Transport::kMostWaitingBytes), proposal(3, 1)});
+  REQUIRE(a.member.eventually([](const auto& seen) { return seen.not_sent.size() == 2; }));
+  CHECK(a.member.seen().not_sent[0].entries.at(0).data.size() == Transport::kMostWaitingBytes);
+  CHECK(b.member.eventually([](const auto& seen) { return seen.messages.size() == 1; }));
+}
+
 TEST_CASE("end of process: proposals that meet a closed port come back, and other messages do not") {
   test::Node a(1);
   const std::string nobody = test::Node(2).url();

@@ -30,7 +30,7 @@ void Peer::send(raft::Message message) {
                                : message_writer_.attached()                                        ? &message_writer_
                                                                                                    : nullptr;
   if (writer == nullptr) remote.send(std::move(message));
-  else if (!writer->add(message)) remote.dropped();
+  else if (!writer->add(message)) remote.not_sent(message);
 }
 
 void Peer::flush() {

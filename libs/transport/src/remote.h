@@ -24,14 +24,19 @@ class Remote {
   void send(raft::Message message) {
     if (!pipeline_.send(std::move(message))) dropped();
   }
-  /// A message did not fit into a queue.
+  /// The message did not fit into a queue. If it is a proposal, it goes back to the member.
+  void not_sent(const raft::Message& message) {
+    link.context.report_not_sent(message);
+    dropped();
+  }
+
+ private:
   void dropped() {
     link.context.logger.debug("dropped internal Raft message since sending buffer is full", {{"remote-peer-id", base::hex(link.id)}});
     link.context.ledger.change(link.id, [](PeerNumbers& numbers) { ++numbers.sent_failures; });
     link.context.report_unreachable(link.id);
   }
 
- private:
   Pipeline pipeline_;
 };
 

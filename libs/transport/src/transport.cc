@@ -110,14 +110,17 @@ void Transport::send(std::vector<raft::Message> messages) {
   const std::size_t waiting = core_->waiting_bytes.fetch_add(cost);
   const bool overloaded = waiting != 0 && waiting + cost > kMostWaitingBytes;
   if (overloaded) {
-    // Only the addresses go on, to report them.
-    for (raft::Message& message : messages) message = raft::Message{.type = message.type, .to = message.to};
+    // Only the addresses go on, to report them. Proposals stay whole, because they go back to the member, which bounds them.
+    for (raft::Message& message : messages)
+      if (message.type != raft::MessageType::kProp) message = raft::Message{.type = message.type, .to = message.to};
   }
   core_->post([messages = std::move(messages), cost, overloaded](Core& core) mutable {
     core.waiting_bytes -= cost;
     if (!overloaded) return core.directory.send(std::move(messages));
-    for (const raft::Message& message : messages)
-      if (Remote* const remote = core.directory.find_remote(message.to)) remote->dropped();
+    for (const raft::Message& message : messages) {
+      if (Remote* const remote = core.directory.find_remote(message.to)) remote->not_sent(message);
+      else core.context->report_not_sent(message);
+    }
   });
 }
 

@@ -266,7 +266,7 @@ void RaftLoop::process_ended(raft::NodeId id) {
 
 void RaftLoop::proposal_not_sent(raft::Message message) {
   node_.run([this, message = std::move(message)] {
-    unsent_.keep(message.entries);
+    for (const std::uint64_t id : unsent_.keep(message.entries)) proposal_refused({.ticket = id}, raft::Errc::kInboxFull);
     if (message.to != node_.raw().soft_state().lead) propose_unsent();
   });
 }

@@ -16,16 +16,21 @@ std::uint64_t UnsentProposals::request_id(const raft::Entry& entry) {
   return decoded ? id : 0;
 }
 
-void UnsentProposals::keep(const std::vector<raft::Entry>& entries) {
+std::vector<std::uint64_t> UnsentProposals::keep(const std::vector<raft::Entry>& entries) {
+  std::vector<std::uint64_t> refused;
   for (const raft::Entry& entry : entries) {
     const std::size_t cost = sizeof(raft::Proposal) + sizeof entry + entry.data.size();
-    if (bytes_ != 0 && bytes_ + cost > kMaxBytes) continue;
     const std::uint64_t id = request_id(entry);
+    if (bytes_ != 0 && bytes_ + cost > kMaxBytes) {
+      refused.push_back(id);
+      continue;
+    }
     // From now on, the loss of a leader does not concern this request.
     if (!waiters_.set_proposed_at(id, base::Instant::max())) continue;
     bytes_ += cost;
     kept_.push_back({.entries = {entry}, .ticket = id});
   }
+  return refused;
 }
 
 std::vector<raft::Proposal> UnsentProposals::take(base::Instant now) {

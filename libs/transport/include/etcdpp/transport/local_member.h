@@ -51,8 +51,8 @@ class LocalMember {
   /// A MsgSnap has arrived, and its database follows in this form. Threads: the thread `snapshot` of the transport; one at a time.
   virtual base::Result<std::unique_ptr<IncomingSnapshot>> begin_snapshot(raft::Message message, DatabaseForm form) = 0;
 
-  /// No byte of this MsgProp has left the member, and none will, because its recipient cannot be reached. So its entries may be
-  /// proposed again. A proposal that may have left is never handed back.
+  /// No byte of this MsgProp has left the member, and none will, because its recipient cannot be reached or a queue is full. So its
+  /// entries may be proposed again. A proposal that may have left is never handed back.
   virtual void proposal_not_sent(const raft::Message& /*message*/) {}
 };
 

@@ -16,7 +16,7 @@ namespace etcdpp::server {
 /// member has a copy, so none of them is applied twice.
 ///
 /// Threads: the raft loop. Limits: a proposal is kept only while somebody waits for its answer. Beyond kMaxBytes,
-/// proposals are dropped, and their requests time out.
+/// proposals are refused.
 class UnsentProposals {
  public:
   static constexpr std::size_t kMaxBytes = 64U << 20;
@@ -24,8 +24,8 @@ class UnsentProposals {
   /// `tick` is the time between two ticks of raft.
   UnsentProposals(Waiters& waiters, base::Duration tick) : waiters_(waiters), tick_(tick) {}
 
-  /// Keeps the entries of a MsgProp.
-  void keep(const std::vector<raft::Entry>& entries);
+  /// Keeps the entries of a MsgProp. Returns the request ids of those that do not fit, which the caller must answer.
+  [[nodiscard]] std::vector<std::uint64_t> keep(const std::vector<raft::Entry>& entries);
   /// Removes all, and returns those that are still wanted. They count as proposed at `now`.
   std::vector<raft::Proposal> take(base::Instant now);
 
