@@ -95,10 +95,34 @@ namespace {
 
 struct Grant final : ReceiveGrant {
   int granted_times = 0;
+  bool late = false;
   void on_granted() override { ++granted_times; }
+  bool is_late() const override { return late; }
 };
 
 }  // namespace
+
+TEST_CASE("net: queued requests hold back only their own connection, whose late calls then go last") {
+  ReceiveBudget budget(1000);
+  ReceiveShare loader(budget, 600);
+  ReceiveShare quiet(budget, 600);
+  Grant older, newer, other;
+  loader.add_queued(2000);
+  CHECK(!loader.ask(older, 500));
+  CHECK(!loader.ask(newer, 500));
+  CHECK(loader.max_waiting_bytes() < quiet.max_waiting_bytes());
+  CHECK(quiet.ask(other, 500));
+  quiet.release(other);
+  CHECK(older.waiting());
+  SUBCASE("in time") { older.late = false; }
+  SUBCASE("late") { older.late = true; }
+  loader.remove_queued(2000);
+  CHECK(older.granted() != older.late);
+  CHECK(newer.granted() == older.late);
+  loader.release(older);
+  loader.release(newer);
+  CHECK(loader.max_waiting_bytes() == 1500);
+}
 
 TEST_CASE("net: the receive budget is never exceeded, and nobody waits once there is room for all") {
   base::Random random(8);

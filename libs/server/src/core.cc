@@ -24,7 +24,6 @@ Core::Core(Member& member, net::IoThreads& clients, net::IoThread& own, std::fun
       clients_(clients),
       own_(own),
       on_tick_(std::move(on_tick)),
-      not_reading_(clients.size()),
       ticks_(member.config().heartbeat_interval, member.clock().now()),
       alarm_(own),
       seal_alarm_(own) {
@@ -73,7 +72,6 @@ void Core::run_for_clients(net::IoThread& io) {
   }
   if (did) io.turn_again();
   if (member_.apply_loop().long_entry_waits()) own_.wake();
-  heed_inbox(io);
 }
 
 void Core::run_in_own_thread() {
@@ -87,9 +85,6 @@ void Core::run_in_own_thread() {
     did |= sync_log(wakes) || apply_long_entry(wakes);
   }
   if (did) own_.wake();
-  if (somebody_waits_for_room_.load(std::memory_order_acquire) && !member_.raft_loop().inbox_crowded() &&
-      somebody_waits_for_room_.exchange(false))
-    for (unsigned i = 0; i < clients_.size(); ++i) clients_[i].wake();
 }
 
 bool Core::run_raft_and_tasks() {
@@ -182,22 +177,6 @@ bool Core::answer_clients(net::DeferredWakes& wakes) {
   if (wakes.owed_to(own_)) did |= own_.help();
   wakes.wake_all();
   return did;
-}
-
-void Core::heed_inbox(net::IoThread& io) {
-  const bool crowded = member_.raft_loop().inbox_crowded();
-  if (bool& not_reading = not_reading_[io.index()]; crowded != not_reading) {
-    not_reading = crowded;
-    if (crowded)
-      io.pause_reading();
-    else
-      io.resume_reading();
-  }
-  // A thread of `own` wakes it when there is room, at the latest after the next tick.
-  if (crowded)
-    somebody_waits_for_room_.store(true, std::memory_order_release);
-  else if (somebody_waits_for_room_.load(std::memory_order_acquire))
-    own_.wake();
 }
 
 }  // namespace etcdpp::server

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <atomic>
-#include <deque>
 #include <functional>
 
 #include <etcdpp/member/member.h>
@@ -39,8 +38,6 @@ class Core {
   void tick_if_due();
   void run_for_clients(net::IoThread& io);
   void run_in_own_thread();
-  /// An I/O thread stops reading while the inbox of raft is crowded.
-  void heed_inbox(net::IoThread& io);
 
   // Each of these returns whether there was something to do.
   bool run_raft_and_tasks();
@@ -64,9 +61,6 @@ class Core {
   std::atomic<bool> apply_due_{false};  // apply may have work although its mailbox is empty
   std::atomic<bool> answering_{false};  // a thread of `own` runs the loop of an I/O thread
   std::atomic<bool> stopping_{false};
-  // Which I/O threads have stopped reading (each uses only its own element), and whether one of them may be asleep.
-  std::deque<bool> not_reading_;
-  std::atomic<bool> somebody_waits_for_room_{false};
 
   // Only the thread of `own` uses these.
   TickSchedule ticks_;

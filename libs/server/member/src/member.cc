@@ -180,7 +180,8 @@ base::Result<> Member::assemble_raft_loop(std::uint64_t applied) {
   raft_loop_ = std::make_unique<RaftLoop>(std::move(raw), std::move(boot_.raft_storage), kInboxBytes, std::move(raft_ports));
   proposer_ = std::make_unique<Proposer>(*raft_loop_, waiters_, *ids_, state_, options_.clock,
                                          Proposer::Limits{effective_max_request_bytes(config.max_request_bytes), config.request_timeout(), config.heartbeat_interval,
-                                                          config.feature_gates.priority_request});
+                                                          config.feature_gates.priority_request, config.election_timeout, options_.admission},
+                                         options_.wake_core);
   return {};
 }
 
@@ -536,6 +537,7 @@ void Member::tick() {
 void Member::run_due(base::Instant now) {
   last_turn_.store(now.time_since_epoch().count(), std::memory_order_relaxed);
   tasks_.run_due(now);
+  proposer_->tick(now);
   timeouts_->tick(now);
   primary_lessor_->tick(now);
   version_monitor_->tick(now);
@@ -564,6 +566,7 @@ void Member::compact_history() {
 void Member::stop() {
   snapshot_installer_->cancel();
   raft_loop_->stop();
+  proposer_->stop();
   tasks_.post([this] {
     for (Waiter& waiter : waiters_.take_all()) tasks_.answers().answer(std::move(waiter), base::Error(Errc::kStopped));
   });

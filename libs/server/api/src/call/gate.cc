@@ -67,7 +67,8 @@ void Gate::enter(const Route& route, net::CallRef call, std::string_view message
   Wait wait = kNoWait;
   Caller caller = need == Need::kNothing ? Caller() : resolve_now(*call, waited & kSignature ? nullptr : &wait);
   if (route.policy.effect == Effect::kWrite) {
-    if (const auto* const local = dynamic_cast<const LocalCall*>(&*call)) caller.write_options_ = local->origin().write_options;
+    if (const auto* const local = dynamic_cast<const LocalCall*>(&*call))
+      caller.write_options_ = local->origin().write_options;
   }
   const base::Result<> verdict = check(need, caller);
   if (!verdict && need == Need::kRootNow && caller.proof() != Caller::Proof::kBadToken) wait = kLeader;

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include <etcdpp/api/usage/waits.h>
 #include <etcdpp/mvcc/key_value.h>
 #include <etcdpp/proto/canonical_encoding.h>
 #include <etcdpp/raft/errc.h>
@@ -25,6 +26,16 @@ const google::protobuf::Descriptor& request_type(RequestField field) {
     return by_number;
   }();
   return *types[static_cast<std::size_t>(field)];
+}
+
+/// Connects a write that waits for admission with its call.
+void follow_queued_write(QueuedWrite& write, net::GrpcCall& call) {
+  call.set_queued(true);
+  call.set_on_cancelled([abandoned = write.abandoned](net::CancelReason) { *abandoned = true; });
+  write.on_dequeued = [kept = call.ref(), since = call.executor().now()](bool) {
+    kept->set_queued(false);
+    count_wait(*kept, kept->executor().now() - since);
+  };
 }
 
 }  // namespace
@@ -52,21 +63,26 @@ void Service::append_header(std::int64_t revision, std::string& out) const {
 
 void Service::propose_then(net::CallRef call, const Caller& caller, RequestField field, std::string_view request, Applied then) {
   if (caller.proof() == Caller::Proof::kBadToken) return then(*call, base::Error(auth::Errc::kInvalidToken));
+  if (call->cancelled()) return then(*call, base::Error(Errc::kContextCanceled));
   // The versions of etcd disagree about other encodings: see docs/formats/log-entries.md.
   base::Bytes storage;
   const auto canonical = proto::canonical_encoding(request_type(field), request, storage);
   if (!canonical) return then(*call, canonical.error());
   net::Executor& home = call->executor();
   const base::Instant begin = basics_.clock.now();
+  WriteOptions options = caller.write_options();
+  options.connection = call->connection_id();
+  options.deadline = call->deadline().value_or(base::Instant::max());
   // Only the message knows how to answer. It stays with the call until the entry is applied.
-  cluster_.proposer().propose(
+  const auto queued = cluster_.proposer().propose(
       caller.identity(), field, *canonical,
-      [this, begin, field, call = std::move(call), then = std::move(then)](base::Result<ResponseMessage> applied) mutable {
+      [this, begin, field, call = call->ref(), then = std::move(then)](base::Result<ResponseMessage> applied) mutable {
         basics_.metrics.requests.observe(kind_of(field), applied.has_value(), basics_.clock.now() - begin);
         if (!applied && applied.error().code == raft::Errc::kInboxFull) applied = base::Error(Errc::kTooManyRequests);
         then(*call, std::move(applied));
       },
-      home, caller.write_options().patience);
+      home, options);
+  if (queued) follow_queued_write(*queued, *call);
 }
 
 bool Service::disks_take_puts(const Storage& storage) const {

@@ -33,6 +33,16 @@ proto::LockQueue::Place place_of(const v3electionpb::LeaderKey& leader) {
   return {.key = leader.key(), .revision = leader.rev()};
 }
 
+/// For a write that is dropped if `call` is cancelled while the write waits for admission. Unlock and Resign do not use
+/// this, because other contenders wait for their writes.
+Origin cancellable_origin(net::GrpcCall& call, const Caller& caller) {
+  const auto abandoned = std::make_shared<std::atomic<bool>>(call.cancelled());
+  call.set_on_cancelled([abandoned](net::CancelReason) { *abandoned = true; });
+  Origin origin = Origin::of(call, caller);
+  origin.write_options.abandoned = abandoned;
+  return origin;
+}
+
 }  // namespace
 
 ConcurrencyService::ConcurrencyService(const Basics& basics, const Cluster& cluster, Gate& gate,
@@ -91,7 +101,7 @@ void ConcurrencyService::with_lease(net::CallRef call, const Caller& caller, std
   etcdserverpb::LeaseGrantRequest request;
   request.set_ttl(kSecondsOfOwnLease);
   client_.grant_lease(
-      Origin::of(*call, caller), request, call->executor(),
+      cancellable_origin(*call, caller), request, call->executor(),
       [kept = call->ref(), then = std::move(then)](base::Result<etcdserverpb::LeaseGrantResponse> granted) mutable {
         if (!granted) return refuse_as_unknown(*kept, granted.error());
         then(std::move(kept), granted->id());
@@ -117,7 +127,7 @@ void ConcurrencyService::proclaim(net::CallRef call, const Caller& caller, std::
   const std::int64_t given = request.leader().lease();
   with_lease(std::move(call), caller, given,
              [this, caller, wanted = std::move(request)](net::CallRef waiting, std::int64_t lease) {
-               client_.txn(Origin::of(*waiting, caller),
+               client_.txn(cancellable_origin(*waiting, caller),
                            proto::LockQueue::proclaim(place_of(wanted.leader()), lease, wanted.value()),
                            waiting->executor(),
                            [kept = waiting->ref()](base::Result<etcdserverpb::TxnResponse> answer) {

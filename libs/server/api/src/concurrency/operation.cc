@@ -28,13 +28,18 @@ Operation::Operation(OperationRegistry& operations, net::CallRef call, const Cal
     : operations_(operations),
       thread_(*operations.threads_.at(&call->executor())),
       origin_(Origin::of(*call, caller)),
-      call_(std::move(call)) {}
+      call_(std::move(call)) {
+  origin_.write_options.abandoned = std::make_shared<std::atomic<bool>>(false);
+}
 
 Operation::Operation(After after)
     : operations_(after.parent.operations_),
       thread_(after.parent.thread_),
       origin_(after.parent.origin_),
-      share_(after.parent.share_) {}
+      share_(after.parent.share_) {
+  origin_.write_options.abandoned = nullptr;
+  origin_.write_options.cleanup = true;
+}
 
 void Operation::launch(const std::shared_ptr<Operation>& successor) {
   operations_.add(successor);
@@ -134,6 +139,8 @@ void Operation::refuse(const base::Error& error) {
 
 void Operation::end() {
   ended_ = true;
+  // An attempt that still waits for admission is dropped. One that was proposed is answered, and then undone.
+  if (origin_.write_options.abandoned) *origin_.write_options.abandoned = true;
   cancel();
   if (awaited_ == 0) operations_.remove(*this);
 }

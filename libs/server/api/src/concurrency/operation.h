@@ -38,7 +38,8 @@ class Operation : public std::enable_shared_from_this<Operation>, private net::T
   using OnLateResponse = std::function<void(const etcdserverpb::TxnResponse&)>;
 
   /// Constructs a follow-up operation that has no call. It inherits the identity and the memory budget of `parent`,
-  /// which must pass it to launch().
+  /// which must pass it to launch(). Its writes bypass admission control, so launch it only when the write that it
+  /// undoes has been applied.
   struct After {
     const Operation& parent;
   };

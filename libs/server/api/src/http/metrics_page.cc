@@ -12,6 +12,8 @@
 #include <etcdpp/peering/peer_network.h>
 #include <etcdpp/state/small_buckets.h>
 
+#include "admission_metrics.h"
+
 namespace etcdpp::server {
 
 namespace {
@@ -101,6 +103,7 @@ void MetricsPage::collect_server(Families& families) const {
   families.gauge("etcdpp_disk_full_refuses_puts", "1 while no quorum of members has disk space for puts.", room.refuses_puts);
   families.counter("etcdpp_state_mismatches_total", "Comparisons in which the data of the members differed.", number(metrics.state_mismatches.value()));
   metrics.promotions.collect(families);
+  collect_admission(families, cluster_.proposer().admission_stats());
   families.gauge("etcd_server_proposals_applied_total", "Index of the last entry applied.", number(state.applied.load()));
   families.gauge("etcd_server_proposals_committed_total", "Index of the last entry known to be committed.",
                  number(state.committed.load()));

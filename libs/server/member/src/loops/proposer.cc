@@ -1,7 +1,8 @@
 // This is hop 4 of a Put: see docs/LIFE_OF_A_PUT.md.
 #include <etcdpp/member/loops/proposer.h>
 
-#include <limits>
+#include <algorithm>
+#include <utility>
 
 #include <etcdpp/auth/state.h>
 #include <etcdpp/member/loops/raft_loop.h>
@@ -12,15 +13,38 @@
 namespace etcdpp::server {
 
 namespace {
-// As in etcd, new requests are refused while this many committed entries wait to be applied.
+// As in etcd, new requests are refused while this many committed entries wait to be applied. Only overdue entries count, so
+// that one client's burst does not get the others refused.
 constexpr std::uint64_t kMaxGap = 5000;
 // The limit for revocations with the feature gate PriorityRequest. It is higher, because revocations free resources.
 constexpr std::uint64_t kMaxGapOfRevocations = 10'000;
 }  // namespace
 
-void Proposer::propose(auth::Identity sender, RequestField field, std::string_view request, Done<ResponseMessage> done, base::Executor& home,
-                       Patience patience) {
-  encode_and_submit(sender, field, request, std::move(done), home, 0, limits_.max_request_bytes, patience);
+Proposer::Proposer(RaftLoop& raft, Waiters& waiters, RequestIdGenerator& ids, MemberState& member, const base::Clock& clock, Limits limits,
+                   std::function<void()> wake_core)
+    : raft_(raft),
+      waiters_(waiters),
+      ids_(ids),
+      member_(member),
+      clock_(clock),
+      limits_(limits),
+      queue_(limits.admission, limits.election_timeout,
+             {waiters, member, clock, [this](PendingProposal& proposal) { return submit(proposal); }, std::move(wake_core)}) {}
+
+std::shared_ptr<QueuedWrite> Proposer::propose(auth::Identity sender, RequestField field, std::string_view request, Done<ResponseMessage> done,
+                                               base::Executor& home, const WriteOptions& options) {
+  const std::uint64_t id = ids_.next();
+  base::SharedBytes payload = encode_request(field, request, {id, sender.user, sender.revision});
+  if (const auto accepted = check_write(field, payload.size(), options); !accepted) {
+    done(accepted.error());
+    return nullptr;
+  }
+  PendingProposal proposal = prepare(id, std::move(payload), std::move(done), home);
+  if (options.patience != base::Duration::zero()) proposal.waiter.kept_until = proposal.waiter.proposed_at + options.patience;
+  const bool exempt = options.cleanup || field == RequestField::kAlarm || field == RequestField::kCompaction;
+  if (!exempt) return queue_.add(std::move(proposal), options);
+  submit_or_refuse(std::move(proposal));
+  return nullptr;
 }
 
 void Proposer::propose_own(raft::Term term, RequestField field, std::string_view request, Done<ResponseMessage> done, base::Executor& home) {
@@ -28,36 +52,60 @@ void Proposer::propose_own(raft::Term term, RequestField field, std::string_view
   auth::Identity sender;
   if (field == RequestField::kLeaseRevoke && member_.auth_enabled.load(std::memory_order_acquire))
     sender = {auth::kRootUser, member_.auth_revision.load(std::memory_order_acquire)};
-  encode_and_submit(sender, field, request, std::move(done), home, term, std::numeric_limits<std::size_t>::max());
-}
-
-void Proposer::encode_and_submit(auth::Identity sender, RequestField field, std::string_view request, Done<ResponseMessage> done, base::Executor& home, raft::Term term,
-                                 std::size_t max_bytes, Patience patience) {
-  const std::uint64_t committed = member_.committed.load(std::memory_order_acquire);
-  const std::uint64_t applied = member_.applied.load(std::memory_order_acquire);
-  const bool urgent = limits_.priority_request && field == RequestField::kLeaseRevoke;
-  if (committed > applied + (urgent ? kMaxGapOfRevocations : kMaxGap)) return done(base::Error(Errc::kTooManyRequests));
   const std::uint64_t id = ids_.next();
-  base::SharedBytes payload = encode_request(field, request, {id, sender.user, sender.revision});
-  if (payload.size() > max_bytes) return done(base::Error(Errc::kRequestTooLarge));
-  submit(id, raft::EntryType::kNormal, std::move(payload), std::move(done), home, term, patience);
+  PendingProposal proposal = prepare(id, encode_request(field, request, {id, sender.user, sender.revision}), std::move(done), home);
+  proposal.only_in_term = term;
+  submit_or_refuse(std::move(proposal));
 }
 
 void Proposer::propose_conf_change(raft::ConfChange change, Done<ResponseMessage> done, base::Executor& home) {
   change.id = ids_.next();
-  submit(change.id, raft::EntryType::kConfChange, raft::encode_conf_change(change), std::move(done), home);
+  PendingProposal proposal = prepare(change.id, raft::encode_conf_change(change), std::move(done), home);
+  proposal.type = raft::EntryType::kConfChange;
+  submit_or_refuse(std::move(proposal));
 }
 
-void Proposer::submit(std::uint64_t id, raft::EntryType type, base::SharedBytes payload, Done<ResponseMessage> done,
-                      base::Executor& home, raft::Term only_in_term, Patience patience) {
-  if (const DiskStatus room = member_.disk; room.stalled() || room.refuses_writes)
-    return done(base::Error(room.refusal()));
+void Proposer::tick(base::Instant now) {
+  if (now - sampled_at_ >= limits_.election_timeout) {
+    sampled_at_ = now;
+    overdue_index_ = std::exchange(sampled_index_, member_.committed.load(std::memory_order_acquire));
+  }
+  queue_.tick(now);
+}
+
+PendingProposal Proposer::prepare(std::uint64_t id, base::SharedBytes payload, Done<ResponseMessage> done, base::Executor& home) const {
   const base::Instant now = clock_.now();
-  const base::Instant kept_until = patience == Patience{} ? base::Instant{} : now + patience;
-  waiters_.add(id, {std::move(done), &home, now + limits_.request_timeout, now, payload.size(), kept_until});
-  const auto ticks = static_cast<std::uint32_t>(limits_.request_timeout / limits_.tick);
-  if (raft_.propose(id, type, std::move(payload), ticks, only_in_term)) return;
-  if (auto waiter = waiters_.take(id)) waiter->done(raft_.stopping() ? base::Error(Errc::kStopped) : base::Error(raft::Errc::kInboxFull));
+  const std::size_t bytes = payload.size();
+  return {.id = id, .payload = std::move(payload), .waiter = {std::move(done), &home, now + limits_.request_timeout, now, bytes}};
+}
+
+base::Result<> Proposer::check_write(RequestField field, std::size_t bytes, const WriteOptions& options) const {
+  if (options.abandoned && options.abandoned->load()) return base::Error(Errc::kContextCanceled);
+  const bool urgent = limits_.priority_request && field == RequestField::kLeaseRevoke;
+  const bool lags = overdue_index_ > member_.applied.load(std::memory_order_acquire) + (urgent ? kMaxGapOfRevocations : kMaxGap);
+  if (lags && !options.cleanup) return base::Error(Errc::kTooManyRequests);
+  if (bytes > limits_.max_request_bytes) return base::Error(Errc::kRequestTooLarge);
+  return check_disks();
+}
+
+base::Result<> Proposer::check_disks() const {
+  if (const DiskStatus disk = member_.disk; disk.stalled() || disk.refuses_writes) return base::Error(disk.refusal());
+  return {};
+}
+
+base::Result<> Proposer::submit(PendingProposal& proposal) {
+  ETCDPP_TRY(check_disks());
+  const auto ticks = std::max<std::int64_t>((proposal.waiter.deadline - proposal.waiter.proposed_at) / limits_.tick, 1);
+  waiters_.add(proposal.id, std::move(proposal.waiter));
+  if (raft_.propose(proposal.id, proposal.type, std::move(proposal.payload), static_cast<std::uint32_t>(ticks), proposal.only_in_term)) return {};
+  auto waiter = waiters_.take(proposal.id);
+  if (!waiter) return {};  // another thread has answered it
+  proposal.waiter = *std::move(waiter);
+  return raft_.stopping() ? base::Error(Errc::kStopped) : base::Error(raft::Errc::kInboxFull);
+}
+
+void Proposer::submit_or_refuse(PendingProposal proposal) {
+  if (const auto submitted = submit(proposal); !submitted) proposal.waiter.done(submitted.error());
 }
 
 }  // namespace etcdpp::server

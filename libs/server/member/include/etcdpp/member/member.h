@@ -102,6 +102,8 @@ class Member final {
       std::uint64_t held_bytes = 128u << 20;
     };
     Large large{};
+    /// The simulator uses a tiny window, so that writes have to wait.
+    AdmissionLimits admission{};
   };
 
   /// Creates a new member, or opens the one in the data directory. Errors are single lines that say what to do.

@@ -41,13 +41,13 @@ struct Waiter {
   base::Instant proposed_at{};
   /// The size of the proposal.
   std::size_t bytes = 0;
-  /// Until this time, neither the deadline nor the loss of a leader ends the wait (see Proposer::Patience).
+  /// Until this time, neither the deadline nor the loss of a leader ends the wait (see WriteOptions::patience).
   base::Instant kept_until{};
 };
 
 /// Knows who must be answered when the entry with a request id has been applied (hop 13 of a Put).
 ///
-/// Threads: any. A mutex is held for a single lookup. Limit: one waiter per proposal. The raft inbox and the gap rule
+/// Threads: any. A mutex is held for a single lookup. Limit: one waiter per proposal. Admission control and the raft inbox
 /// (see Proposer) limit the proposals.
 class Waiters {
  public:

@@ -60,7 +60,8 @@ class Caller {
 struct Origin {
   static Origin of(const net::GrpcCall& call, Caller caller) {
     const net::TlsPeer* const tls = call.connection_tls();
-    return {std::move(caller), std::string(call.peer()), tls ? *tls : net::TlsPeer(), {.connection = call.connection_id()}};
+    return {
+        std::move(caller), std::string(call.peer()), tls ? *tls : net::TlsPeer(), {.connection = call.connection_id()}};
   }
 
   Caller caller;

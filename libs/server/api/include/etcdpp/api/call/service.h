@@ -19,7 +19,7 @@
 
 namespace etcdpp::server {
 
-/// What every service does alike: headers, answers, refusals, and retrying a proposal that met a full inbox.
+/// What every service does alike: headers, answers, refusals, and proposals.
 ///
 /// Threads: a call's own I/O thread. The answer of a proposal or a linearizable read comes back into that thread.
 class Service {

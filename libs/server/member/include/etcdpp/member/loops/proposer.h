@@ -1,8 +1,12 @@
 #pragma once
 
+#include <atomic>
+#include <functional>
+#include <memory>
 #include <string_view>
 
 #include <etcdpp/auth/state.h>
+#include <etcdpp/member/loops/write_queue.h>
 #include <etcdpp/raft/errc.h>
 #include <etcdpp/raft/types.h>
 #include <etcdpp/state/entry/request_codec.h>
@@ -16,10 +20,11 @@ struct MemberState;
 
 /// Gives a request its id, registers who waits for the answer, and puts it into the inbox of raft (hop 4 of a Put).
 ///
-/// Threads: any. Errors: kTooManyRequests, by etcd's rule about the gap between the committed and the applied index,
-/// kRequestTooLarge, and kDiskFull or kDisksFull while nothing could be applied. The I/O threads stop reading long before the inbox is full (see Threads). Requests that they
-/// had already read, and that do not fit, get kInboxFull. When the member stops, requests get kStopped. The caller gets
-/// these errors during the call, and nothing was proposed.
+/// The writes of clients first pass admission control (WriteQueue). The member's own proposals, membership changes, alarms and
+/// compactions do not, because they are few, and may be what ends an overload.
+///
+/// Threads: any. Errors: kTooManyRequests while apply lags far behind, kRequestTooLarge, kDiskFull or kDisksFull while nothing
+/// could be applied, kInboxFull, and kStopped. The caller may get these errors during the call, and nothing was proposed.
 class Proposer {
  public:
   struct Limits {
@@ -27,19 +32,19 @@ class Proposer {
     base::Duration request_timeout;
     base::Duration tick;
     bool priority_request = false;  ///< the feature gate PriorityRequest
+    base::Duration election_timeout{};
+    AdmissionLimits admission{};
   };
-  Proposer(RaftLoop& raft, Waiters& waiters, RequestIdGenerator& ids, MemberState& member, const base::Clock& clock, Limits limits)
-      : raft_(raft), waiters_(waiters), ids_(ids), member_(member), clock_(clock), limits_(limits) {}
-
-  /// A proposal may be applied after its time limit, or after its leader was given up. A sender that must hear of that
-  /// waits for this long instead, even if the proposal is lost. The proposal itself has the usual time limit.
-  using Patience = base::Duration;
+  /// `wake_core` is called when a write that has waited is given to raft.
+  Proposer(RaftLoop& raft, Waiters& waiters, RequestIdGenerator& ids, MemberState& member, const base::Clock& clock, Limits limits,
+           std::function<void()> wake_core);
 
   /// `request` is the encoded field `field` of an InternalRaftRequest. `done` gets the answer after the request was
   /// applied, or an error. kInboxFull means that nothing happened, and that you can try again later. Apply judges
   /// the request by the rights of `sender`, which is empty for a client without a user.
-  void propose(auth::Identity sender, RequestField field, std::string_view request, Done<ResponseMessage> done, base::Executor& home,
-               Patience patience = {});
+  /// The result is null unless the write has to wait for admission.
+  std::shared_ptr<QueuedWrite> propose(auth::Identity sender, RequestField field, std::string_view request, Done<ResponseMessage> done,
+                                       base::Executor& home, const WriteOptions& options = {});
   /// The same for proposals of the member itself. --max-request-bytes does not apply to them, because a small value
   /// would prevent the member from ever serving clients. If `term` is not 0, the proposal is refused unless this member
   /// is the leader in that term when raft takes it.
@@ -47,10 +52,16 @@ class Proposer {
   /// Proposes a conf change, and sets its id.
   void propose_conf_change(raft::ConfChange change, Done<ResponseMessage> done, base::Executor& home);
 
-  /// The number of proposals whose outcome is not known yet.
-  std::size_t pending() const { return waiters_.size(); }
+  /// Threads: the task loop, at each tick.
+  void tick(base::Instant now);
+  /// Answers the writes that wait for admission.
+  void stop() { queue_.stop(); }
+
+  WriteQueue::Stats admission_stats() const { return queue_.stats(); }
+  /// The number of proposals whose outcome is not known yet, including those that wait for admission.
+  std::size_t pending() const { return waiters_.size() + queue_.stats().queued_writes; }
   /// Their size.
-  std::size_t pending_bytes() const { return waiters_.bytes(); }
+  std::size_t pending_bytes() const { return waiters_.bytes() + queue_.stats().queued_bytes; }
   /// A new id for a lease, or for anything else that needs a unique id.
   std::uint64_t next_id() { return ids_.next(); }
   /// The time limit of a request.
@@ -58,10 +69,12 @@ class Proposer {
   const base::Clock& clock() const { return clock_; }
 
  private:
-  void encode_and_submit(auth::Identity sender, RequestField field, std::string_view request, Done<ResponseMessage> done, base::Executor& home, raft::Term term,
-                         std::size_t max_bytes, Patience patience = {});
-  void submit(std::uint64_t id, raft::EntryType type, base::SharedBytes payload, Done<ResponseMessage> done, base::Executor& home,
-              raft::Term only_in_term = 0, Patience patience = {});
+  PendingProposal prepare(std::uint64_t id, base::SharedBytes payload, Done<ResponseMessage> done, base::Executor& home) const;
+  base::Result<> check_write(RequestField field, std::size_t bytes, const WriteOptions& options) const;
+  base::Result<> check_disks() const;
+  /// On an error, the waiter is left in the proposal.
+  base::Result<> submit(PendingProposal& proposal);
+  void submit_or_refuse(PendingProposal proposal);
 
   RaftLoop& raft_;
   Waiters& waiters_;
@@ -69,6 +82,11 @@ class Proposer {
   MemberState& member_;
   const base::Clock& clock_;
   const Limits limits_;
+  WriteQueue queue_;
+  // The commit index is sampled once per election timeout. Apply should have reached the sample before the last.
+  std::atomic<std::uint64_t> overdue_index_{0};
+  std::uint64_t sampled_index_ = 0;
+  base::Instant sampled_at_{};
 };
 
 }  // namespace etcdpp::server

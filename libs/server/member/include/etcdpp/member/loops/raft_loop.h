@@ -63,8 +63,6 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
   /// inbox is full. `only_in_term` has the same meaning as in raft::Proposal.
   bool propose(std::uint64_t id, raft::EntryType type, base::SharedBytes payload, std::uint32_t max_wait_ticks,
                raft::Term only_in_term = 0);
-  /// Whether so much is waiting that sockets should not be read. Threads: any.
-  bool inbox_crowded() const { return node_.crowded(); }
   void tick();
   /// Takes a message from another member. Returns false if the inbox is full; the message is then lost.
   bool receive(raft::Message message) { return node_.receive(std::move(message)); }

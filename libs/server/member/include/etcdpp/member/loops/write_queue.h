@@ -1,0 +1,110 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+
+#include <etcdpp/base/bytes.h>
+#include <etcdpp/base/clock.h>
+#include <etcdpp/base/guarded.h>
+#include <etcdpp/raft/types.h>
+#include <etcdpp/state/waiters.h>
+
+#include <etcdpp/member/loops/admission.h>
+#include <etcdpp/member/loops/write_options.h>
+
+namespace etcdpp::server {
+
+struct MemberState;
+
+/// An encoded entry, and who waits for it.
+struct PendingProposal {
+  std::uint64_t id = 0;
+  raft::EntryType type = raft::EntryType::kNormal;
+  base::SharedBytes payload;
+  Waiter waiter;
+  raft::Term only_in_term = 0;  ///< See raft::Proposal.
+};
+
+/// Keeps the writes that wait for admission, and carries out what Admission decides. The Proposer owns it.
+///
+/// A write holds its room in the window until its sender is answered, even if its client has gone, because it still is
+/// in raft. Every write is answered exactly once: by apply, with kContextCanceled if it was abandoned in the queue,
+/// with kTooManyRequests if the queue is full, with kStopped, or with the usual error at its deadline.
+///
+/// Threads: any. The writes of one connection must come from one thread, and reach raft in that order. Limits: see
+/// AdmissionLimits. Ownership: no answer may be delivered after this object is destroyed.
+class WriteQueue {
+ public:
+  struct Ports {
+    Waiters& waiters;
+    const MemberState& member;
+    const base::Clock& clock;
+    /// Gives a proposal to raft. On an error, the waiter is left in the proposal. It must not call this class.
+    std::function<base::Result<>(PendingProposal&)> submit;
+    /// Called when queued writes were submitted.
+    std::function<void()> wake;
+  };
+  struct Stats {
+    std::uint64_t window_bytes = 0;
+    std::uint64_t in_flight_bytes = 0;
+    std::uint64_t queued_bytes = 0;
+    std::uint64_t queued_writes = 0;
+    // These are totals since the start.
+    std::uint64_t delayed = 0;  ///< Writes that had to wait.
+    std::uint64_t dropped = 0;  ///< Those of them that were abandoned, or ran out of time.
+    std::uint64_t refused = 0;  ///< Those for which the queue had no room.
+    base::Duration waited{};
+  };
+
+  WriteQueue(const AdmissionLimits& limits, base::Duration election_timeout, Ports ports);
+
+  /// The write has arrived at its Waiter::proposed_at. The result is null unless it has to wait. If it is admitted at
+  /// once and Ports::submit fails, it is answered during this call.
+  std::shared_ptr<QueuedWrite> add(PendingProposal proposal, const WriteOptions& options);
+  /// Removes the writes that were abandoned or have timed out. Call it before ProposalTimeouts::tick().
+  void tick(base::Instant now);
+  /// Answers the queued writes, and those that would be queued later, with kStopped.
+  void stop();
+  Stats stats() const;
+
+ private:
+  struct Entry {
+    PendingProposal proposal;
+    base::Instant deadline{};  // the earlier one of the client and the member
+    std::shared_ptr<QueuedWrite> handle;
+  };
+  /// The permit of a write with WriteOptions::patience. If the proposal is lost, the permit returns before the answer.
+  struct PatientPermit {
+    Admission::Permit permit;
+    base::Instant deadline{};
+  };
+
+  void on_answer(const Admission::Permit& permit, bool applied);
+  void on_patient_answer(std::uint64_t id, bool applied);
+  /// Call this without the mutex.
+  void deliver(AnswerBatch& answers) const;
+
+  /// Makes the answer to this proposal release the permit.
+  void attach(const Admission::Permit& permit, PendingProposal& proposal) ETCDPP_WITH_LOCK(mutex_);
+  std::shared_ptr<QueuedWrite> enqueue(PendingProposal proposal, const WriteOptions& options) ETCDPP_WITH_LOCK(mutex_);
+  /// Carries out all decisions that are due.
+  void dispatch(base::Instant now, AnswerBatch& answers) ETCDPP_WITH_LOCK(mutex_);
+  /// Removes an entry, and tells its sender.
+  Entry dequeue(Admission::Ticket ticket, bool admitted, base::Instant now, AnswerBatch& answers)
+      ETCDPP_WITH_LOCK(mutex_);
+  /// Ends a write that was abandoned or is too late, without proposing it.
+  void drop(Entry entry, AnswerBatch& answers) ETCDPP_WITH_LOCK(mutex_);
+
+  const Ports ports_;
+  mutable std::mutex mutex_;
+  mutable Admission admission_ ETCDPP_GUARDED_BY(mutex_);
+  std::map<Admission::Ticket, Entry> entries_ ETCDPP_GUARDED_BY(mutex_);
+  std::map<std::uint64_t, PatientPermit> patient_permits_ ETCDPP_GUARDED_BY(mutex_);  // by request id
+  Stats totals_ ETCDPP_GUARDED_BY(mutex_);
+  bool stopped_ ETCDPP_GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace etcdpp::server
