@@ -4,7 +4,7 @@ add_executable(etcdpp_sim
   checkers/queues.cc checkers/reads.cc checkers/state.cc checkers/state_sums.cc checkers/watches.cc
   clients.cc cluster.cc disk.cc durable_log.cc faults.cc log_damage.cc machine.cc main.cc members_by_log.cc model.cc network.cc operator.cc reduction.cc replay.cc simulation.cc snapshot_port.cc system_calls.cc tuning.cc
   watchers.cc failover.cc process_ends.cc member_settings.cc state_watches.cc users.cc checkers/users.cc
-  file_damage.cc ledger.cc repairs.cc replacement.cc combined/combined_faults.cc combined/damaged_member.cc)
+  file_damage.cc ledger.cc repairs.cc replacement.cc combined/combined_faults.cc combined/damaged_member.cc checkers/admission.cc)
 target_link_libraries(etcdpp_sim PRIVATE etcdpp_options etcdpp_member_with_bugs etcdpp_datadir_with_bugs etcdpp_state_with_bugs
   etcdpp_raft_with_bugs etcdpp_wal_with_bugs etcdpp_test_support etcdpp::server fmt::fmt ${CMAKE_DL_LIBS})
 target_include_directories(etcdpp_sim PRIVATE .)
@@ -22,6 +22,9 @@ set_tests_properties(sim sim_cluster sim_failover PROPERTIES LABELS sim TIMEOUT 
 add_test(NAME sim_large COMMAND etcdpp_sim --large --seeds 40 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 add_test(NAME sim_cluster_large COMMAND etcdpp_sim --large --cluster --seeds 20 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 set_tests_properties(sim_large sim_cluster_large PROPERTIES LABELS sim TIMEOUT 600)
+add_test(NAME sim_overload COMMAND etcdpp_sim --overload --seeds 30 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+add_test(NAME sim_cluster_overload COMMAND etcdpp_sim --overload --cluster --seeds 10 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+set_tests_properties(sim_overload sim_cluster_overload PROPERTIES LABELS sim TIMEOUT 600)
 add_test(NAME sim_users COMMAND etcdpp_sim --users --seeds 30 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 add_test(NAME sim_cluster_users COMMAND etcdpp_sim --users --cluster --seeds 10 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 set_tests_properties(sim_users sim_cluster_users PROPERTIES LABELS sim TIMEOUT 600)

@@ -28,7 +28,7 @@ bool is_unknown(const std::error_code& error) {
   using server::Errc;
   for (const Errc e : {Errc::kStopped, Errc::kTimeout, Errc::kTimeoutLeaderLost, Errc::kTimeoutConnectionLost,
                        Errc::kTimeoutWaitingForApply, Errc::kContextDeadline, Errc::kLeaderChanged, Errc::kNoLeader, Errc::kNotLeader,
-                       Errc::kTooManyRequests, Errc::kDiskFull, Errc::kDisksFull})
+                       Errc::kContextCanceled, Errc::kTooManyRequests, Errc::kDiskFull, Errc::kDisksFull})
     if (error == make_error_code(e)) return true;
   return error.category() == raft::error_category();
 }
@@ -184,6 +184,8 @@ void Clients::propose(std::size_t client, RequestField field, std::string reques
   Write write;
   write.id = proposer.next_id() + 1;
   write.field = field;
+  write.member = member_->state().member_id;
+  write.client = client;
   write.request = request;
   write.asked_at = clock_.now();
   write.asked = history_.moment();
@@ -196,13 +198,24 @@ void Clients::propose(std::size_t client, RequestField field, std::string reques
     sender.user = random_sender(changes_users, random_);
     if (!sender.user.empty()) sender.revision = member_->state().auth_revision;
   }
-  proposer.propose(
+  const std::uint64_t queued_before = proposer.admission_stats().queued_writes;
+  const auto queued = proposer.propose(
       sender, field, request,
       [this, client, number](const base::Result<server::ResponseMessage>& result) {
         done(client);
         answered(number, result);
       },
-      executor_);
+      executor_, {.connection = client});
+  if (!queued) return;
+  queued->on_dequeued = [this, number](bool admitted) {
+    history_.writes[number].dequeued = history_.moment();
+    history_.writes[number].dropped |= !admitted;
+  };
+  // If the queue has grown, this write is certainly still in it.
+  if (proposer.admission_stats().queued_writes > queued_before && random_.one_in(5)) {
+    *queued->abandoned = true;
+    history_.writes[number].dropped = true;
+  }
 }
 
 std::string Clients::read_later(server::UnreadAnswer unread) {

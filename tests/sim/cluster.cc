@@ -49,6 +49,8 @@ Cluster::Cluster(const Options& options)
   tuning_.member.bug = options.bug;
   tuning_.member.users = options.users;
   tuning_.member.large = options.large;
+  tuning_.member.overload = options.overload;
+  if (options.overload) tuning_.request_interval /= 4;
   tuning_.machines = std::min(tuning_.machines, options.reduction.machines);
   tuning_.requests = world_.requests_left = std::min(tuning_.requests, options.reduction.requests);
   world_.history.most_drift_ppm = tuning_.most_drift_ppm;
@@ -217,6 +219,8 @@ Outcome Cluster::run() {
            {"entries", world_.invariants.committed()},
            {"writes", history.writes.size()},
            {"answered writes", acknowledged},
+           {"queued writes", static_cast<std::uint64_t>(std::ranges::count_if(history.writes, &Write::dequeued))},
+           {"dropped writes", static_cast<std::uint64_t>(std::ranges::count_if(history.writes, &Write::dropped))},
            {"reads", history.reads.size()},
            {"watch events", watch_events},
            {"damages", world_.repairs.damages},
@@ -321,6 +325,7 @@ void Cluster::check(bool settled) {
   if (!replay) return report("the log cannot be replayed: " + replay.error().message());
   const History& history = world_.history;
   check_acknowledged(*replay, history, report);
+  check_admission(*replay, history, report);
   check_order(*replay, history, report);
   check_reads(*replay, history, report);
   check_watches(*replay, history, report);

@@ -44,6 +44,8 @@ class Cluster {
     bool repairs = false;
     /// See Tuning::large.
     bool large = false;
+    /// See Tuning::overload.
+    bool overload = false;
   };
   explicit Cluster(const Options& options);
   ~Cluster();

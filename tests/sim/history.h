@@ -29,6 +29,10 @@ struct Write {
   std::error_code error;
   std::string response;
   std::int64_t shortest_lease = 0;  ///< Of the member that has answered.
+  std::uint64_t member = 0;
+  std::size_t client = 0;
+  std::uint64_t dequeued = 0;  ///< The moment when it left the admission queue, or 0.
+  bool dropped = false;        ///< It was abandoned in that queue, or left it without being admitted.
 };
 
 /// A read that was answered.

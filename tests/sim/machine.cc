@@ -117,6 +117,7 @@ Repairs::Opened Machine::open(const std::optional<server::Joining>& joining) {
                                   .event_log = event_log_options(tuning_.member),
                                   .copy_pace = {.slice_bytes = tuning_.member.copy_bytes, .log_is_slow = {}}};
   if (tuning_.member.large) options.large = {.store = {}, .held_bytes = 0};
+  if (tuning_.member.overload) options.admission = kTinyAdmission;
   return server::Member::open(std::move(options));
 }
 
@@ -371,6 +372,7 @@ void Machine::tick() {
   member_->tick();
   watchers_.tick();
   observe_leases();
+  check_window(*member_, clients_.idle(), [this](const std::string& what) { world_.violate(name_ + ": " + what); });
   check_queues(*member_, tuning_.member, [this](const std::string& what) { world_.violate(name_ + ": " + what); });
   if (random_.one_in(50)) member_->purge();
   if (random_.one_in(10 * tuning_.member.defragment_one_in)) {

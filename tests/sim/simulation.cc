@@ -36,6 +36,7 @@ Simulation::Simulation(const Options& options)
   tuning_.bug = options.bug;
   tuning_.users = options.users;
   tuning_.large = options.large;
+  tuning_.overload = options.overload;
   config_.data_dir = options.directory + "/data";
   config_.heartbeat_interval = milliseconds(100);
   config_.snapshot_count = tuning_.snapshot_count;
@@ -103,6 +104,8 @@ Outcome Simulation::run() {
            {"refused logs", refused_logs_},
            {"writes", history_.writes.size()},
            {"answered writes", static_cast<std::uint64_t>(std::ranges::count_if(history_.writes, &Write::answered))},
+           {"queued writes", static_cast<std::uint64_t>(std::ranges::count_if(history_.writes, &Write::dequeued))},
+           {"dropped writes", static_cast<std::uint64_t>(std::ranges::count_if(history_.writes, &Write::dropped))},
            {"reads", history_.reads.size()},
            {"defragmentations", defragmentations_},
            {"watchers", history_.watches.size()},
@@ -142,6 +145,7 @@ bool Simulation::open(bool may_refuse) {
                                   .event_log = event_log_options(tuning_),
                                   .copy_pace = {.slice_bytes = tuning_.copy_bytes, .log_is_slow = {}}};
   if (tuning_.large) options.large = {.store = {}, .held_bytes = 0};
+  if (tuning_.overload) options.admission = kTinyAdmission;
   auto opened = server::Member::open(std::move(options));
   if (!opened) {
     trace_.line("member does not open");
@@ -172,6 +176,7 @@ void Simulation::advance(base::Duration by) {
   member_->tick();
   watchers_.tick();
   observe_leases();
+  check_window(*member_, clients_.idle(), [this](std::string what) { violate(std::move(what)); });
   check_queues(*member_, tuning_, [this](std::string what) { violate(std::move(what)); });
 }
 
@@ -290,6 +295,7 @@ void Simulation::check() {
   const auto replay = Replay::of(log_.entries(), member_->apply_loop().applied_index(), min_ttl);
   if (!replay) return report("the log cannot be replayed: " + replay.error().message());
   check_acknowledged(*replay, history_, report);
+  check_admission(*replay, history_, report);
   check_order(*replay, history_, report);
   check_reads(*replay, history_, report);
   check_watches(*replay, history_, report);

@@ -38,6 +38,8 @@ class Simulation {
     bool damage = false;
     /// See Tuning::large.
     bool large = false;
+    /// See Tuning::overload.
+    bool overload = false;
   };
   explicit Simulation(const Options& options);
   ~Simulation();

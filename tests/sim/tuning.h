@@ -5,12 +5,15 @@
 
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/random.h>
+#include <etcdpp/member/loops/admission.h>
 #include <etcdpp/mvcc/event_log.h>
 
 #include "bug.h"
 #include "network.h"
 
 namespace etcdpp::sim {
+
+inline constexpr server::AdmissionLimits kTinyAdmission{.min_window_bytes = 1, .max_window_bytes = 1'500, .reserve_bytes = 0, .max_queued_bytes = 16'000};
 
 /// The settings that a seed decides before a run begins.
 struct Tuning {
@@ -20,6 +23,8 @@ struct Tuning {
   bool users = false;  ///< The clients also change users and roles, and write as several users.
   /// The members work as for a large database: compactions have no hash, and entries after a snapshot come from segments.
   bool large = false;
+  /// The members use kTinyAdmission, so writes wait, and are abandoned or refused.
+  bool overload = false;
   std::uint64_t clients;
   std::uint64_t requests;  ///< In all lives together.
   std::uint64_t lives;     ///< How often the member is started before its last life, which has no faults.

@@ -53,6 +53,10 @@ void check_membership(server::Member& member, const MembersByLog& wanted, const 
 
 /// The queues of a running member have their bounds. (That of a watch stream is checked by Watchers.)
 void check_queues(server::Member& member, const Tuning& tuning, const Report& report);
+/// The admission window is empty whenever no client waits, and no write waits for an empty window.
+void check_window(server::Member& member, bool clients_idle, const Report& report);
+/// No write that admission control has dropped is in the log, and no write was overtaken by more than a fair share.
+void check_admission(const Replay& replay, const History& history, const Report& report);
 
 /// A lease expires only after the time that was promised.
 void check_lease_end(const LeaseEnd& end, const History& history, const Report& report);
