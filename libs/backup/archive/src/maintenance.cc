@@ -64,6 +64,11 @@ base::Result<> Maintenance::step() {
   const Progress progress = current_progress();
   if (progress.generation == 0) return {};
   const Folder folder{ports_.writer, ports_.store, progress.timeline};
+  if (last_match_ && !suspects_marked_) {
+    ETCDPP_TRY(mark_suspects(folder, *last_match_));
+    suspects_marked_ = true;
+    next_check_ = {};
+  }
   base::Result<> result;
   if (check_is_due(progress)) {
     result = maintain(folder, progress);
@@ -86,7 +91,7 @@ void Maintenance::save() const {
 bool Maintenance::check_is_due(const Progress& progress) const {
   const base::Instant now = ports_.writer.clock.now();
   if (progress.generation != checked_.generation || now >= next_check_) return true;
-  if (progress.newest == checked_.newest) return false;
+  if (progress.newest == checked_.newest || last_match_) return false;
   return now - checked_at_ >= snapshot_interval() || progress.bytes - checked_.bytes >= wal_budget_;
 }
 
@@ -131,7 +136,7 @@ base::Result<Coverage> Maintenance::check(const Folder& folder, const Progress& 
       stats_.unrestorable_since = clock.now();
   }
   const bool lost_objects = was_restorable && !restorable;
-  if (lost_objects)
+  if (lost_objects && !last_match_)
     ports_.writer.logger.warn(
         "objects that a restore needs have disappeared from the archive, so the member uploads a new base snapshot. "
         "Remove any lifecycle rule or job that deletes them",
@@ -190,6 +195,7 @@ std::uint64_t Maintenance::wal_budget(const Coverage& coverage) const {
 }
 
 std::optional<std::uint64_t> Maintenance::due_snapshot(const Coverage& coverage, const Progress& progress) const {
+  if (last_match_) return std::nullopt;
   if (!coverage.reaches(progress.after)) return progress.after;
   if (!coverage.reaches(progress.newest)) return progress.newest;
   const std::vector<wal::Moment> starts = coverage.starting_points();

@@ -5,6 +5,7 @@
 #include <set>
 #include <tuple>
 
+#include <etcdpp/archive/suspects.h>
 #include <etcdpp/base/assert.h>
 #include <etcdpp/base/worker.h>
 #include <etcdpp/objects/errc.h>
@@ -227,6 +228,7 @@ base::Result<bool> Reader::add(std::unique_ptr<objects::Store> store, const std:
     ETCDPP_TRY(store->list(prefix, [&](const objects::Object& object) -> base::Result<> {
       const std::string_view name = object.name;
       const auto timeline = parse_timeline(name.substr(0, name.find('/')));
+      if (timeline && name.ends_with(kSuspectSuffix)) suspect_paths_.emplace(without_suspect_suffix(name));
       auto item = timeline ? parse_item(name.substr(name.find('/') + 1)) : std::nullopt;
       if (!item) return {};
       item->store = stores_.size();
@@ -243,7 +245,26 @@ base::Result<bool> Reader::add(std::unique_ptr<objects::Store> store, const std:
   for (Catalog& catalog : timelines_)
     std::ranges::stable_sort(catalog.items, {}, [](const Item& item) { return item.end.index; });
   stores_.push_back(std::move(store));
-  return found;
+  drop_suspects();
+  return found && !timelines_.empty();
+}
+
+void Reader::drop_suspects() {
+  if (suspect_paths_.empty()) return;
+  for (Catalog& catalog : timelines_) {
+    const std::uint64_t last_writer = catalog.items.empty() ? 0 : catalog.items.back().member_id;
+    std::erase_if(catalog.items, [&](const Item& item) {
+      if (item.is_chunk()) return false;
+      const std::string path = path_of(catalog.timeline, item);
+      if (!suspect_paths_.contains(path)) return false;
+      // Once another member has taken over, the operator has nothing left to do.
+      if (item.member_id == last_writer && &catalog == &timelines_.back())
+        faults_.push_back(stores_[item.store]->address(path) +
+                          " is suspect, because its shadow differs from the voters. Replace the shadow.");
+      return true;
+    });
+  }
+  std::erase_if(timelines_, [](const Catalog& catalog) { return catalog.items.empty(); });
 }
 
 std::string Reader::address(const Catalog& catalog) const {

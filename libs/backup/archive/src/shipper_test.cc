@@ -129,6 +129,32 @@ struct Archiving {
 
 }  // namespace
 
+TEST_CASE("maintenance: a member with wrong keys marks its base snapshots since the last match") {
+  Archiving member;
+  member.write(9);
+  REQUIRE(member.shipper->step());
+  const auto put_snapshot = [&member](std::uint64_t member_id, std::uint64_t index, std::int64_t revision) {
+    const auto sink =
+        member.store->put(path_of(member.timeline, {.end = {0, index, revision}, .member_id = member_id})).value();
+    REQUIRE(sink->write("x"));
+    REQUIRE(sink->finish());
+  };
+  put_snapshot(1, 3, 2);
+  put_snapshot(1, 4, 3);
+  put_snapshot(1, 5, 3);
+  put_snapshot(2, 6, 4);
+  put_snapshot(1, 7, 5);
+  member.maintenance->distrust({.revision = 3, .index = 4});
+  REQUIRE(member.maintenance->step());
+
+  Reader reader = member.reader();
+  CHECK(reader.faults().size() == 2);
+  CHECK(reader.timelines().back().snapshot_for(5)->end.index == 4);
+  CHECK(reader.timelines().back().snapshot_for(9)->end.index == 6);
+  const Folder folder{member.writer, *member.store, member.timeline};
+  CHECK(folder.listing()->snapshots.size() == 3);
+}
+
 TEST_CASE("shipper: only committed entries are archived, whatever was replaced in the log") {
   for (std::uint64_t seed = 0; seed < 24; ++seed) {
     CAPTURE(seed);

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include <etcdpp/archive/suspects.h>
 #include <etcdpp/bolt/sha256.h>
 #include <etcdpp/packing/packing.h>
 
@@ -39,7 +40,8 @@ KeyId Writer::key() const {
 base::Result<> Folder::list(const std::function<void(const Item&, const objects::Object&)>& visit) const {
   const std::string prefix = folder_of(timeline) + "/";
   return store.list(prefix, [&](const objects::Object& object) -> base::Result<> {
-    if (const auto item = parse_item(std::string_view(object.name).substr(prefix.size()))) visit(*item, object);
+    if (const auto item = parse_item(without_suspect_suffix(std::string_view(object.name).substr(prefix.size()))))
+      visit(*item, object);
     return {};
   });
 }
@@ -48,9 +50,19 @@ base::Result<Listing> Folder::listing() const {
   // The modification times in a directory usually come from this member's own clock, so they prove nothing.
   const bool has_own_clock = objects::is_in_bucket(address());
   Listing found(timeline);
-  ETCDPP_TRY(list([&](const Item& item, const objects::Object& object) {
-    if (object.size != 0) found.add(item, has_own_clock ? object.modified_milliseconds : std::nullopt);
-  }));
+  std::set<std::string> suspects;
+  const auto add = [&](const Item& item, const objects::Object& object) {
+    if (object.name.ends_with(kSuspectSuffix))
+      suspects.emplace(without_suspect_suffix(object.name));
+    else if (object.size != 0 && !suspects.contains(object.name))
+      found.add(item, has_own_clock ? object.modified_milliseconds : std::nullopt);
+  };
+  ETCDPP_TRY(list(add));
+  // A marker is listed after its base snapshot, which a summary cannot take back.
+  if (!suspects.empty()) {
+    found = Listing(timeline);
+    ETCDPP_TRY(list(add));
+  }
   if (!found.all.is_ordered())
     return base::Error(std::make_error_code(std::errc::state_not_recoverable),
                        "the summary of " + address() + " is out of order")

@@ -14,6 +14,7 @@
 
 #include <etcdpp/archive/cleanup.h>
 #include <etcdpp/archive/retention.h>
+#include <etcdpp/archive/suspects.h>
 #include <etcdpp/archive/upload.h>
 #include <etcdpp/base/guarded.h>
 
@@ -27,7 +28,7 @@ namespace etcdpp::archive {
 /// - It merges the small WAL chunks of this process into larger ones.
 /// - It deletes merged chunks, and the expired objects of all members.
 ///
-/// Threads: one thread calls step() and save(). Any thread may call the other functions.
+/// Threads: one thread calls step(), distrust() and save(). Any thread may call the other functions.
 class Maintenance {
  public:
   struct Exported {
@@ -70,6 +71,8 @@ class Maintenance {
 
   /// Does the work that is due. It fails if a listing or an upload fails, but not if a deletion does.
   base::Result<> step();
+  /// The member's keys are wrong. step() then marks its base snapshots since `match` as suspect, and uploads no others.
+  void distrust(const LastMatch& match) { last_match_ = match; }
   /// Saves the ages of the base snapshots for the next process. step() also does this with each listing.
   void save() const;
 
@@ -121,6 +124,8 @@ class Maintenance {
   // Only the thread of step() uses these.
   Retention retention_;
   Cleanup cleanup_;
+  std::optional<LastMatch> last_match_;
+  bool suspects_marked_ = false;
   /// The progress, time and wal_budget() at the last successful maintain().
   Progress checked_;
   base::Instant checked_at_{};

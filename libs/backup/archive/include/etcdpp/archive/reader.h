@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -55,12 +56,16 @@ class Reader {
  private:
   class Transfer;
 
+  /// Removes the suspect base snapshots (suspects.h) from the catalogs.
+  void drop_suspects();
+
   base::Env& env_;
   const std::vector<packing::Identity> identities_;
   base::ProgressBar& progress_;
   std::vector<std::unique_ptr<objects::Store>> stores_;
   std::vector<Catalog> timelines_;
   std::vector<Item> rejected_;
+  std::set<std::string> suspect_paths_;
   std::vector<std::string> faults_;
   std::vector<std::pair<std::string, std::string>> origins_;
 };

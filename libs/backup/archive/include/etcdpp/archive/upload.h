@@ -41,8 +41,10 @@ struct Folder {
   Timeline timeline;
 
   std::string address() const { return store.address(folder_of(timeline)); }
-  /// Visits the base snapshots and WAL chunks, and skips all other objects.
+  /// Visits the base snapshots and WAL chunks, and skips unknown objects. The marker of a suspect base snapshot
+  /// (suspects.h) is visited with that snapshot's item.
   base::Result<> list(const std::function<void(const Item&, const objects::Object&)>& visit) const;
+  /// Leaves out the suspect base snapshots.
   base::Result<Listing> listing() const;
 
   /// Uploads `entries` as a WAL chunk, together with those `moments` that fall within it.
