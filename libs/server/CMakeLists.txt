@@ -7,6 +7,7 @@ etcdpp_add_library(server
     src/restarts.cc
     src/scrub_thread.cc src/early_bootstrap.cc
     src/diagnostics/diagnostics.cc src/diagnostics/quota_forecast.cc src/diagnostics/trend.cc
+    src/archive/earlier_timeline.cc
   DEPS etcdpp::api etcdpp::peering etcdpp::member_tls etcdpp::member etcdpp::datadir etcdpp::repair etcdpp::state etcdpp::base
     etcdpp::config etcdpp::raft etcdpp::wal etcdpp::backend etcdpp::mvcc etcdpp::exchange etcdpp::lease etcdpp::net
     etcdpp::gateway etcdpp::transport etcdpp::messages

@@ -185,6 +185,7 @@ int main(int argc, char** argv) {
         .on_removed =
             [&] {
               if (removed.exchange(true)) return;
+              if (config.shadow) (*logger)->info("to run a shadow again, move its data directory away, and run `etcdppctl shadow add`");
               (*logger)->error("the member has been permanently removed from the cluster; the data-dir used by this member must be removed before you add it again. "
                                "Move it away, run `etcdppctl member add` unless `member list` has this member as unstarted, and start with --initial-cluster-state=existing",
                                {{"data-dir", config.effective_data_dir()}});

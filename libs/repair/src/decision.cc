@@ -38,6 +38,7 @@ Decision decide(const Facts& facts) {
   if (facts.obstacle != Reason::kNone) return refuse(facts.obstacle);
 
   const std::optional<Action> local = local_repair(facts);
+  if (!local && facts.shadow) return refuse(Reason::kShadow);
   if (!local && !facts.has_other_voters) return refuse(Reason::kOnlyVoter);
   if (!facts.highest_term) {
     if (facts.mode != Mode::kReplace || facts.restored) return refuse(Reason::kPromisesUnknown);

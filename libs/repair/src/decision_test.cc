@@ -35,6 +35,17 @@ TEST_CASE("decision: the mildest repair is chosen") {
   CHECK(decide(facts).reason == Reason::kNoMajority);
 }
 
+TEST_CASE("decision: a shadow repairs itself only from its own files") {
+  Facts facts = one_of_three();
+  facts.shadow = facts.database_damaged = facts.log_has_history = true;
+  CHECK(decide(facts).action == Action::kReplay);
+  facts.log_has_history = false;
+  CHECK(decide(facts).reason == Reason::kShadow);
+  facts.mode = Mode::kReplace;
+  facts.highest_term.reset();
+  CHECK(decide(facts).reason == Reason::kShadow);
+}
+
 TEST_CASE("decision: a second refill keeps the first floor, and needs the operator within the interval") {
   Facts facts = one_of_three();
   facts.database_damaged = true;

@@ -54,6 +54,7 @@
 #include <etcdpp/peering/replacements.h>
 #include <etcdpp/peering/restore_guard.h>
 #include <etcdpp/peering/donor_search.h>
+#include <etcdpp/peering/shadow/shadow.h>
 #include <etcdpp/state/divergence.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/tracing/tracer.h>
@@ -186,6 +187,7 @@ class Server::Running {
   std::unique_ptr<Member> member_;
   std::optional<RepairMonitor> repairs_;
   std::optional<RestoreGuard> restore_guard_;  // empty unless the member was restored in place
+  std::unique_ptr<Shadow> shadow_;             // null without --shadow
   std::unique_ptr<MemberChanges> changes_;
   ReaderPool readers_;
   std::unique_ptr<KeyHasher> hasher_;
@@ -278,9 +280,13 @@ base::Result<> Server::Running::start(Options options) {
   }
   ETCDPP_ASSERT(member_ != nullptr, "a new directory has nothing to set aside");
   ETCDPP_TRY(recall_divergence(env, existed));
-  if (config_.feature_gates.initial_corrupt_check && existed && network_ && !member_->state().refilling) ETCDPP_TRY(compare_with_others(*member_, tls_.peers));
+  if (config_.feature_gates.initial_corrupt_check && existed && network_ && !member_->state().refilling && !member_->state().shadow) ETCDPP_TRY(compare_with_others(*member_, tls_.peers));
   repairs_.emplace(RepairMonitor::Ports{*member_, env, tls_.peers, restart_in_order(options), [this] { return network_ ? network_->most_received_bytes() : 0; }});
   if (network_) repairs_->add_endpoint(network_->http());
+  if (config_.shadow && network_) {
+    shadow_ = std::make_unique<Shadow>(*member_, *network_, env, [this, &env] { turn_away(env); });
+    network_->filter_messages([this](const raft::Message& message) { return shadow_->admits(message); });
+  }
   ETCDPP_TRY(guard_restore(options));
   add_services(seed);
   metrics_page_->add([release = options.release](Families& families) {
@@ -302,6 +308,7 @@ base::Result<> Server::Running::start(Options options) {
   threads_->start();
   if (monitoring_io_) monitoring_io_->start();
   repairs_->start();
+  if (shadow_) ETCDPP_TRY(shadow_->start());
   if (const auto started = scrub_ ? scrub_->start() : base::Result<>(); !started)
     logger_.error("failed to start the scrub; raise the limit on threads, and restart the member", {{"error", started.error().message()}});
   maintenance_->defragment_at_start();
@@ -446,6 +453,7 @@ void Server::Running::add_repairs(base::Env& env, bool existed) {
     scrub_.emplace(*member_, env, [this](scrub::Part part, const base::Error& damage) { report_damage(part, damage); }, [this] { repairs_->withdraw_damage(); });
     metrics_page_->add([this](Families& families) { scrub_->collect(families); });
   }
+  if (shadow_) metrics_page_->add([this](Families& families) { shadow_->collect(families); });
   if (!network_) return;
   replacements_.emplace(member_->basics(), member_->cluster(), env, *network_, core_[0], *changes_, [this] { finish_replacement(); });
   metrics_page_->add([this](Families& families) {
@@ -458,7 +466,7 @@ void Server::Running::add_archive(base::Env& env, std::optional<Archiver::Target
   timelines_.emplace(member_->basics(), member_->cluster(), env, tls_.peers);
   if (network_) timelines_->add_endpoint(network_->http(), readers_);
   if (!target) return;
-  archiver_ = std::make_unique<Archiver>(*member_, *timelines_, env, *std::move(target));
+  archiver_ = std::make_unique<Archiver>(*member_, *timelines_, shadow_.get(), env, *std::move(target));
   metrics_page_->add([this](Families& families) {
     archiver_->collect(families);
     const auto timeline = timelines_->known();
@@ -521,7 +529,7 @@ void Server::Running::add_services(std::uint64_t seed) {
   if (config_.enable_grpc_gateway) gateway_.add_to(http_);
   add_monitoring_endpoints(monitoring_, basics, cluster, storage, *metrics_page_, readers_);
   if (network_)
-    add_peer_endpoints(network_->http(), *member_, *hasher_, *changes_, [this](std::string_view token) { return gate_->check_root_token(token); });
+    add_peer_endpoints(network_->http(), *member_, *hasher_, *changes_, [this](std::string_view token) { return gate_->check_root_token(token); }, shadow_.get());
 }
 
 base::Result<> Server::Running::recall_divergence(base::Env& env, bool existed) {
@@ -592,6 +600,7 @@ void Server::Running::stop() {
   logger_.info("closing etcd server", {{"name", config_.name}, {"data-dir", config_.effective_data_dir()}});
   if (repairs_) repairs_->stop();
   if (scrub_) scrub_->stop();
+  if (shadow_) shadow_->stop();
   if (restore_guard_) restore_guard_->stop();
   hand_over();
   std::vector<std::unique_ptr<net::Listener>> listeners;

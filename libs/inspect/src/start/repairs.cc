@@ -42,6 +42,7 @@ std::string_view why_no_repair(repair::Reason reason) {
     case repair::Reason::kNone:
     case repair::Reason::kForced:
     case repair::Reason::kOff:
+    case repair::Reason::kShadow:
       break;
   }
   return {};

@@ -7,6 +7,7 @@
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/repair/errc.h>
 #include <etcdpp/repair/known_loss.h>
+#include <etcdpp/state/divergence.h>
 #include <etcdpp/wal/wal.h>
 
 namespace etcdpp::server {
@@ -19,6 +20,7 @@ std::string command_to_recover(const config::Config& config) {
 
 /// What the operator can do instead of an automatic repair.
 std::string manual_steps(const config::Config& config, const repair::Examination& found) {
+  if (found.facts.shadow) return way_to_replace_shadow(config);
   if (!found.facts.has_other_voters)
     return fmt::format("`{}` shows what a new data directory would get from these files, and how to make it",
                        command_to_recover(config));
@@ -88,6 +90,8 @@ std::string repair_advice(const config::Config& config, base::Env& env, repair::
       return fmt::format(
           "The other voter alone cannot refill this member. Stop it too, and add its data directory to `{}`",
           command_to_recover(config));
+    case repair::Reason::kShadow:
+      return "A shadow is not refilled, because that would force an election: " + way_to_replace_shadow(config);
     case repair::Reason::kNoRoom:
       return fmt::format(
           "A repair keeps the old files, and the disk of {} has no space for new ones beside them: free disk space, "

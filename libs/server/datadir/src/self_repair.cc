@@ -53,7 +53,7 @@ bool has_lost_entries(const RepairOptions& o, const repair::Facts& facts, Kind f
 
 RepairPlan plan_for(const RepairOptions& o, const repair::Finding& finding, const base::Error& cause) {
   RepairPlan plan{.decision = {}, .finding = finding, .promises = {}, .refusal = cause};
-  const auto found = repair::examine(o.env, setting_of(o), finding.kind);
+  auto found = repair::examine(o.env, setting_of(o), finding.kind);
   if (!found) {
     plan.decision.action = Action::kRefuse;
     plan.refusal.context += ". Nothing is repaired, because of this error: " + found.error().cause();
@@ -61,6 +61,10 @@ RepairPlan plan_for(const RepairOptions& o, const repair::Finding& finding, cons
     return plan;
   }
   plan.promises = found->promises;
+  const auto is_own_vote = [&plan](const wal::MemberRecord& member) {
+    return member.id == plan.promises.member_id && !member.is_learner;
+  };
+  found->facts.shadow = o.config.shadow && std::ranges::none_of(plan.promises.members, is_own_vote);
   // The next start continues the repair that has failed.
   if (plan.promises.underway && finding.kind == Kind::kUnclear) return plan;
   plan.decision = repair::decide(found->facts);

@@ -103,6 +103,7 @@ base::Result<> Member::assemble(Bootstrapped boot) {
   const config::Config& config = options_.config;
   state_.member_id = boot_.member_id;
   state_.cluster_id = boot_.cluster_id;
+  state_.shadow = config.shadow;
   ids_ = std::make_unique<RequestIdGenerator>(boot_.member_id, options_.clock.wall_milliseconds());
   read_indexer_ = std::make_unique<ReadIndexer>(*ids_, options_.clock,
                                                 [this](base::SharedBytes c) { return raft_loop_->start_read_index(std::move(c)); },

@@ -12,6 +12,7 @@
 #include <etcdpp/lease/errc.h>
 #include <etcdpp/member/member.h>
 #include <etcdpp/peering/lease_batches.h>
+#include <etcdpp/peering/shadow/shadow.h>
 #include <etcdpp/peering/state_watch.h>
 #include <etcdpp/peering/version_endpoint.h>
 #include <etcdpp/state/errc.h>
@@ -58,6 +59,8 @@ class PeerEndpoints : public std::enable_shared_from_this<PeerEndpoints> {
 
   void hash_kv(net::HttpExchangePtr exchange) const {
     if (refuse_method(*exchange, "GET")) return;
+    // etcd raises the CORRUPT alarm for any member's wrong hash, but only logs a refusal.
+    if (cluster_.state().shadow || (basics_.config.shadow && cluster_.state().diverged)) return answer(*exchange, 403, "an etcdpp shadow takes no part in corruption checks");
     const std::string_view asked = exchange->request().header("X-Etcd-Cluster-ID");
     if (!asked.empty() && asked != base::hex(cluster_.state().cluster_id)) return answer(*exchange, 412, "cluster ID mismatch");
     const auto request = nlohmann::json::parse(exchange->request().body, nullptr, false);
@@ -180,7 +183,7 @@ class PeerEndpoints : public std::enable_shared_from_this<PeerEndpoints> {
 
 }  // namespace
 
-void add_peer_endpoints(net::HttpServer& server, Member& member, const KeyHasher& hasher, const MemberChanges& changes, CheckRootToken check_root) {
+void add_peer_endpoints(net::HttpServer& server, Member& member, const KeyHasher& hasher, const MemberChanges& changes, CheckRootToken check_root, const Shadow* shadow) {
   const auto endpoints = std::make_shared<PeerEndpoints>(member, hasher, changes, std::move(check_root));
   const auto bind = [&endpoints](void (PeerEndpoints::*handler)(net::HttpExchangePtr) const) {
     return [endpoints, handler](net::HttpExchangePtr exchange) { (*endpoints.*handler)(std::move(exchange)); };
@@ -193,7 +196,8 @@ void add_peer_endpoints(net::HttpServer& server, Member& member, const KeyHasher
   add_lease_batch_endpoint(server, member);
   server.handle("/downgrade/enabled", bind(&PeerEndpoints::downgrade_enabled));
   server.handle("/etcdpp/state-sums", bind(&PeerEndpoints::state_sums));
-  server.handle("/version", [endpoints, held = member.basics().config.hold_cluster_version](net::HttpExchangePtr exchange) {
+  server.handle("/version", [endpoints, shadow, held = member.basics().config.hold_cluster_version](net::HttpExchangePtr exchange) {
+    if (shadow != nullptr && endpoints->cluster().state().shadow) return answer_as_version(endpoints->cluster(), std::move(exchange), shadow->version().text());
     answer_version(endpoints->cluster(), std::move(exchange), held);
   });
 }

@@ -52,7 +52,8 @@ RepairMonitor::PendingRepair::Outcome RepairMonitor::PendingRepair::step(const r
     monitor_.claims_turn_ = false;
     return Outcome::kWait;
   }
-  const RepairTurn turn = decide_turn(poll());
+  // Nobody depends on a shadow, so it can stop at any time.
+  const RepairTurn turn = member_.state().shadow ? RepairTurn{.claim = true} : decide_turn(poll());
   monitor_.claims_turn_ = turn.claim;
   verify_donors_ = turn.verify_donors;
   if (!turn.obstacle.empty()) {
@@ -75,8 +76,10 @@ bool RepairMonitor::PendingRepair::plan(const repair::Finding& finding) {
   const repair::Decision& decision = planned.decision;
   if (decision.action == repair::Action::kNone) {
     monitor_.withdraw(finding.kind);
-  } else if (decision.action != repair::Action::kRefuse || decision.reason == repair::Reason::kTooOften) {
-    // A member that could not come back is more useful running, unless its disk keeps corrupting data.
+  } else if (decision.action != repair::Action::kRefuse || decision.reason == repair::Reason::kTooOften ||
+             decision.reason == repair::Reason::kShadow) {
+    // A member that could not come back is more useful running, unless it is a shadow or its disk keeps corrupting
+    // data.
     action_ = decision.action;
   } else if (decision.reason == repair::Reason::kNoRoom) {
     log_wait(finding, "there is not enough free disk space for new files beside the old ones");
@@ -103,7 +106,8 @@ RepairMonitor::PendingRepair::Outcome RepairMonitor::PendingRepair::confirm(cons
       return postpone("its database cannot be verified: " + verified.error().message());
   }
   // This proves that the local membership is current, and that the peers which apply the entry can write.
-  if (!member_.state().refilling && !commit_entry()) return postpone("the cluster does not commit entries");
+  if (!member_.state().refilling && !member_.state().shadow && !commit_entry())
+    return postpone("the cluster does not commit entries");
   if (!plan(finding)) return Outcome::kImpossible;
   confirmed_ = true;
   // If this took long, the donors need about as long to verify their databases again.

@@ -64,6 +64,8 @@ base::Result<> RepairMonitor::report(repair::Finding finding) {
   if (requested && member.facts()->membership.is_last_voter(member.state().member_id))
     return refuse("it is the only voter, so no other member could refill it");
   if (requested && member.state().refilling) return {};
+  if (requested && member.state().shadow)
+    return refuse("it is a shadow; replace it with `etcdppctl shadow remove` and `etcdppctl shadow add`");
   const std::lock_guard lock(mutex_);
   base::Result<> started;
   if (!requested && member.config().self_repair == "off") {

@@ -11,6 +11,7 @@
 #include <etcdpp/state/errc.h>
 #include <etcdpp/wal/layout.h>
 
+#include "earlier_timeline.h"
 #include "local_archive.h"
 
 namespace etcdpp::server {
@@ -77,9 +78,10 @@ base::Result<Archiver::Target> Archiver::Target::open(const config::Config& conf
   return target;
 }
 
-Archiver::Archiver(Member& member, Timelines& timelines, base::Env& env, Target target)
+Archiver::Archiver(Member& member, Timelines& timelines, const Shadow* shadow, base::Env& env, Target target)
     : member_(member),
       timelines_(timelines),
+      shadow_(shadow),
       target_(std::move(target)),
       writer_{.env = env,
               .clock = member.clock(),
@@ -183,8 +185,9 @@ void Archiver::run_shipper() {
 
 void Archiver::run_maintenance() {
   const auto step = [this]() -> base::Result<base::Duration> {
-    // The WAL of a member that has diverged is good, but its database and its revisions are not.
-    if (!member_.state().diverged) ETCDPP_TRY(maintenance_.step());
+    if (const auto last = shadow_ != nullptr ? shadow_->difference() : std::nullopt)
+      maintenance_.distrust({last->matched_revision, last->matched_index});
+    if (!is_suspended()) ETCDPP_TRY(maintenance_.step());
     return maintenance_.has_base_snapshot() ? kArchiveIdleInterval : kArchiveIdleInterval / 10;
   };
   if (repeat(step)) static_cast<void>(step());
@@ -200,7 +203,7 @@ bool Archiver::wait_for_tick() {
 
 base::Result<> Archiver::save_times() {
   // The revisions that a diverged member has recorded must not reach the archive after its repair.
-  if (member_.state().diverged) return journal_.save({});
+  if (is_suspended()) return journal_.save({});
   if (shipper_.is_recovering()) return {};
   return journal_.save(shipper_.waiting());
 }
@@ -218,7 +221,7 @@ void Archiver::run_journal() {
     was_saved = saved.has_value();
 
     const MemberState& state = member_.state();
-    if (!state.published || state.diverged || state.refilling) continue;
+    if (!state.published || is_suspended() || state.refilling) continue;
     if (delay() < kMaxSilentArchiveDelay || writer_.clock.now() < next_warning) continue;
     next_warning = writer_.clock.now() + kArchiveWarningInterval;
     writer_.logger.warn(
@@ -238,9 +241,14 @@ base::Duration Archiver::delay() const {
 base::Result<base::Duration> Archiver::ship() {
   const MemberState& state = member_.state();
   // Only a member that has reached its cluster can learn its timeline.
-  if (state.diverged || state.refilling || !(state.published || timelines_.known()) || !applied_now())
+  if (is_suspended() || state.refilling || !(state.published || timelines_.known()) || !applied_now())
     return kArchiveIdleInterval / 10;
   record_moment();
+  if (state.shadow && !timelines_.known()) {
+    const auto facts = member_.facts();
+    ETCDPP_ASSIGN(const auto earlier, find_earlier_timeline(*target_.for_shipper, state.cluster_id, facts->membership));
+    if (earlier) timelines_.resume(*earlier);
+  }
   ETCDPP_ASSIGN(const bool sent, shipper_.step());
   if (waiting_segments_ != 0) unarchived_segments();
   return sent ? interval_ : std::min(interval_, kArchiveIdleInterval);

@@ -18,6 +18,7 @@
 #include <etcdpp/member/member.h>
 #include <etcdpp/member/ports/low_priority_threads.h>
 #include <etcdpp/metrics/families.h>
+#include <etcdpp/peering/shadow/shadow.h>
 #include <etcdpp/peering/timelines.h>
 
 #include "exports.h"
@@ -42,7 +43,8 @@ class Archiver {
     std::shared_ptr<std::atomic<base::Instant>> deadline{};
   };
 
-  Archiver(Member& member, Timelines& timelines, base::Env& env, Target target);
+  /// `shadow` is null without --shadow.
+  Archiver(Member& member, Timelines& timelines, const Shadow* shadow, base::Env& env, Target target);
   ~Archiver() { stop(); }
   Archiver(const Archiver&) = delete;
   Archiver& operator=(const Archiver&) = delete;
@@ -72,6 +74,9 @@ class Archiver {
   /// For how long an upload or a listing has been overdue.
   base::Duration delay() const;
   base::Result<base::Duration> ship();
+  /// A diverged member archives nothing, because its revisions may be wrong. A shadow is the only source of its
+  /// archive, so it keeps uploading its WAL, whose entries are the leader's.
+  bool is_suspended() const { return member_.state().diverged && !(shadow_ != nullptr && shadow_->difference()); }
   /// Returns false after stop().
   bool sleep(base::Duration time);
 
@@ -82,6 +87,7 @@ class Archiver {
 
   Member& member_;
   Timelines& timelines_;
+  const Shadow* const shadow_;
   const Target target_;
   const archive::Writer writer_;
   const base::Duration interval_;

@@ -34,6 +34,7 @@ enum class Reason {
   kTooOften,             ///< The member was already refilled within --self-repair-interval.
   kNoMajority,           ///< The only other voter would need this member's vote, which it cannot safely give.
   kNoRoom,               ///< There is not enough disk space for new files beside the old ones.
+  kShadow,               ///< The member is a shadow. A refill would raise its term, and so force an election.
   kLogDirectoryAbsent = kFilesMayBeElsewhere,  ///< The former name.
 };
 
@@ -76,6 +77,9 @@ struct Facts {
   /// Whether there is disk space for new files beside the old ones.
   bool room_for_database = true;
   bool room_for_log = true;
+
+  /// The member runs with --shadow, and is not known to be a voter. The caller of examine() sets this.
+  bool shadow = false;
 };
 
 struct Decision {

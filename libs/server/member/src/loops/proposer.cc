@@ -48,6 +48,7 @@ std::shared_ptr<QueuedWrite> Proposer::propose(auth::Identity sender, RequestFie
 }
 
 void Proposer::propose_own(raft::Term term, RequestField field, std::string_view request, Done<ResponseMessage> done, base::Executor& home) {
+  if (member_.shadow && field != RequestField::kClusterMemberAttrSet) return done(base::Error(Errc::kNotSupportedForLearner));
   // As in etcd, a leader revokes an expired lease as root. No other proposal of a member needs a user.
   auth::Identity sender;
   if (field == RequestField::kLeaseRevoke && member_.auth_enabled.load(std::memory_order_acquire))
@@ -59,6 +60,7 @@ void Proposer::propose_own(raft::Term term, RequestField field, std::string_view
 }
 
 void Proposer::propose_conf_change(raft::ConfChange change, Done<ResponseMessage> done, base::Executor& home) {
+  if (member_.shadow) return done(base::Error(Errc::kNotSupportedForLearner));
   change.id = ids_.next();
   PendingProposal proposal = prepare(change.id, raft::encode_conf_change(change), std::move(done), home);
   proposal.type = raft::EntryType::kConfChange;
@@ -80,6 +82,7 @@ PendingProposal Proposer::prepare(std::uint64_t id, base::SharedBytes payload, D
 }
 
 base::Result<> Proposer::check_write(RequestField field, std::size_t bytes, const WriteOptions& options) const {
+  if (member_.shadow) return base::Error(Errc::kNotSupportedForLearner);
   if (options.abandoned && options.abandoned->load()) return base::Error(Errc::kContextCanceled);
   const bool urgent = limits_.priority_request && field == RequestField::kLeaseRevoke;
   const bool lags = overdue_index_ > member_.applied.load(std::memory_order_acquire) + (urgent ? kMaxGapOfRevocations : kMaxGap);

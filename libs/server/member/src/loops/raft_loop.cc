@@ -20,7 +20,9 @@ namespace etcdpp::server {
 namespace {
 
 /// The next step for a member whose log must not take part any more.
-std::string way_to_replace(const ApplyLoop& apply, raft::NodeId self) {
+std::string way_to_replace(const ApplyLoop& apply, const MemberState& member) {
+  const raft::NodeId self = member.member_id;
+  if (member.shadow) return "run `etcdppctl shadow remove " + base::hex(self) + "` and `etcdppctl shadow add` against the voters, and start with an empty data directory";
   return fmt::format("stop its service, move its data directory away and keep it, run `{}`, and start with the settings that it shows",
                      command_for_voters(apply.facts()->membership, self).word("member").word("replace").word(base::hex(self)).text());
 }
@@ -196,7 +198,7 @@ void RaftLoop::message_refused(raft::NodeId from, raft::MessageType type, const 
   if (why.code == raft::Errc::kLostEntries) {
     ports_.failure.report("the log of this member has lost entries that it had acknowledged",
                           base::Error(why.code, fmt::format("{}. The data directory is probably an old copy, or was emptied. This member must not take part any more, because it could vote away "
-                                                            "what others rely on", why.context)).with_next_step(way_to_replace(*apply_, ports_.member.member_id)));
+                                                            "what others rely on", why.context)).with_next_step(way_to_replace(*apply_, ports_.member)));
     return;
   }
   ports_.logger.debug("raft message refused",
@@ -219,7 +221,7 @@ bool RaftLoop::admits(const raft::Message& message) {
                                         fmt::format("its entry {} differs from that of leader {:x}. The others have probably gone back to older copies of their "
                                                     "data, and have written another history since. Only this member may still have the writes that they lost (waldump shows them). To "
                                                     "go on with the history of the others: {}",
-                                                    *found, message.from, way_to_replace(*apply_, ports_.member.member_id))));
+                                                    *found, message.from, way_to_replace(*apply_, ports_.member))));
       return false;
     }
   }

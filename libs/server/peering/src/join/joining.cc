@@ -13,6 +13,7 @@
 #include <etcdpp/datadir/old_etcd.h>
 #include <etcdpp/peering/origin_guard.h>
 #include <etcdpp/state/cluster_version.h>
+#include <etcdpp/state/divergence.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/membership_rules.h>
 
@@ -185,6 +186,8 @@ base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, s
                                                       "the cluster first, or correct --initial-cluster. If the cluster has never run, start with --initial-cluster-state=new",
                                                       fmt::join(urls, ", ")));
   ETCDPP_ASSIGN(const MemberRecord self, when_names_resolve(logger, [&](const auto& resolve) { return find_self(config, flags, *cluster, resolve); }));
+  if (config.shadow && self.is_learner && !self.client_urls.empty())
+    return base::Error(Errc::kCannotJoin, "this shadow has run before, and its data directory is not here").with_next_step(way_to_replace_shadow(config));
   // The first members of a cluster, also of a restored one, have their names before they have run.
   if (!self.client_urls.empty())
     return base::Error(Errc::kCannotJoin, fmt::format("member {0:x} has already been running as \"{1}\", and its data directory is not here. Without it, the member would not "

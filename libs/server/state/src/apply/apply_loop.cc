@@ -163,6 +163,7 @@ void ApplyLoop::publish_users() {
 void ApplyLoop::publish_facts() {
   const MemberRecord* const own = state_->membership.find(state_->local_member_id);
   ports_.member.learner.store(own && own->is_learner, std::memory_order_relaxed);
+  if (own && !own->is_learner) ports_.member.shadow = false;
   auto facts = std::make_shared<const ClusterFacts>(ClusterFacts{state_->membership, state_->alarms, storage_version_});
   {
     std::lock_guard lock(facts_mutex_);
@@ -312,7 +313,7 @@ void ApplyLoop::answer(std::uint64_t id, Applied applied) {
   auto waiter = ports_.waiters.take(id);
   const bool out_of_space = !applied.response && applied.response.error().code == Errc::kNoSpace &&
                             !state_->alarms.any(AlarmKind::kNoSpace);
-  if (out_of_space) {
+  if (out_of_space && !ports_.member.shadow) {
     state_->logger.warn("message exceeded backend quota; raising alarm",
                        {{"quota-size-bytes", state_->quota.limit_bytes()},
                         {"quota-size", base::human_bytes(state_->quota.limit_bytes())}});

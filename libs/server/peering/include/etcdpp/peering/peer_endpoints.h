@@ -12,6 +12,7 @@
 namespace etcdpp::server {
 
 class Member;
+class Shadow;
 
 /// Says whether a token is one of root, or authentication is off. The token is empty if the request has none.
 using CheckRootToken = std::function<base::Result<>(std::string_view token)>;
@@ -21,6 +22,6 @@ using CheckRootToken = std::function<base::Result<>(std::string_view token)>;
 ///
 /// Threads: the handlers run in the thread of the peer port. Ownership: the arguments must outlive the server.
 void add_peer_endpoints(net::HttpServer& server, Member& member, const KeyHasher& hasher, const MemberChanges& changes,
-                        CheckRootToken check_root);
+                        CheckRootToken check_root, const Shadow* shadow = nullptr);
 
 }  // namespace etcdpp::server

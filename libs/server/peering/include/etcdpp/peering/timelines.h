@@ -33,6 +33,8 @@ class Timelines {
   std::optional<archive::Timeline> known() const;
   /// Asks the peers for the cluster's timeline. Starts a new one unless some member has one that is newer than `ended`.
   archive::Timeline agree(const std::optional<archive::Timeline>& ended);
+  /// Continues a timeline that was found in the archive, unless this member already has a newer one.
+  void resume(const archive::Timeline& timeline) { adopt(timeline, timeline); }
 
  private:
   std::optional<archive::Timeline> of_this_cluster(const std::optional<archive::Timeline>& timeline) const;

@@ -22,6 +22,9 @@ base::Result<> remove_divergence_mark(base::Env& env, const config::Config& conf
 void log_divergence(const config::Config& config, const Membership& membership, raft::NodeId self,
                     base::Logger& logger);
 
+/// The next step for a shadow whose data are lost or wrong. A shadow is replaced instead of being refilled.
+std::string way_to_replace_shadow(const config::Config& config);
+
 /// The beginning of a command for the log: etcdppctl with the client URLs of all voting members but `left_out`.
 base::ShellCommand command_for_voters(const Membership& membership, raft::NodeId left_out = raft::kNone);
 

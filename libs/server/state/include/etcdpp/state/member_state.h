@@ -45,6 +45,8 @@ struct MemberState {
 
   /// This member only learns: it has the data, and does not vote. Apply writes it.
   std::atomic<bool> learner{false};
+  /// It runs with --shadow, and is not a voter. It proposes nothing but its attributes. Apply clears this at a promotion.
+  std::atomic<bool> shadow{false};
 
   /// Whether authentication is on, and the revision of users and roles. Apply writes them after it has published the View, and
   /// before any answer. To judge a request, use the View (view_auth.h).
