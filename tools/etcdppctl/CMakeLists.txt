@@ -47,6 +47,8 @@ target_sources(etcdpp_ctl PRIVATE
   probes/endpoint_answer.cc probes/key_sizes.cc probes/obstacle.cc)
 target_sources(etcdpp_ctl PRIVATE stores/unfinished_restore.cc)
 target_sources(etcdpp_ctl PRIVATE findings/clients.cc findings/identity.cc probes/peer_urls.cc probes/progress.cc)
+target_sources(etcdpp_ctl PRIVATE
+  commands/shadow/add_command.cc commands/shadow/shadow_commands.cc findings/shadows.cc reports/shadow_report.cc)
 target_include_directories(etcdpp_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(etcdpp_ctl
   PUBLIC etcdpp::client etcdpp::mvcc etcdpp::recovery etcdpp::datadir etcdpp::kubernetes

@@ -10,6 +10,7 @@
 #include "commands/files/file_commands.h"
 #include "commands/keys/key_commands.h"
 #include "commands/locks/lock_commands.h"
+#include "commands/shadow/shadow_commands.h"
 #include "commands/users/user_commands.h"
 
 namespace etcdpp::ctl {
@@ -43,6 +44,7 @@ Command client_tree() {
   children.push_back(move_leader_command());
   children.push_back(recover_command());
   children.push_back(restore_command());
+  children.push_back(shadow_commands());
   children.push_back(snapshot_commands());
   children.push_back(status_command());
   children.push_back(top_command());

@@ -32,7 +32,8 @@ config::Url with_address(config::Url url, const std::string& host, int port) {
   return url;
 }
 
-/// A member can listen only on an address, and not on a name.
+}  // namespace
+
 config::Url listening_url(const config::Url& url) {
   if (url.unix_socket()) return url;
   const std::string host = url.hostname();
@@ -40,8 +41,6 @@ config::Url listening_url(const config::Url& url) {
       host == "localhost" || host.find_first_not_of("0123456789.") == std::string::npos || host.contains(':');
   return address ? url : with_address(url, "0.0.0.0", url.port());
 }
-
-}  // namespace
 
 bool are_on_one_machine(const config::Url& a, const config::Url& b) {
   const auto is_local = [](const config::Url& url) {

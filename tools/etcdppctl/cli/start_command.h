@@ -15,6 +15,9 @@ namespace etcdpp::ctl {
 std::string start_command(const config::InitialCluster& cluster, const std::string& name, recovery::Format format,
                           const std::string& data_dir, const std::string& wal_dir = "");
 
+/// The URL to listen on for an advertised one. A member can listen only on an address, and not on a name.
+config::Url listening_url(const config::Url& url);
+
 /// Whether two peer URLs are on one machine, as far as their texts tell.
 bool are_on_one_machine(const config::Url& a, const config::Url& b);
 

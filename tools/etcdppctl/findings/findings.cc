@@ -28,9 +28,10 @@ std::vector<MemberAnswer> members_in_metrics(const std::vector<EndpointAnswer>& 
 
 Findings apply_rules(const ClusterReport& report) {
   Findings found;
-  for (const auto rule : {diagnose_access, diagnose_endpoints, diagnose_absence, diagnose_leadership, diagnose_links,
-                          diagnose_clocks, diagnose_certificates, diagnose_keys, diagnose_repairs, diagnose_disks,
-                          diagnose_quota, diagnose_archives, diagnose_members, diagnose_identity, diagnose_clients})
+  for (const auto rule :
+       {diagnose_access, diagnose_endpoints, diagnose_absence, diagnose_leadership, diagnose_links, diagnose_clocks,
+        diagnose_certificates, diagnose_keys, diagnose_repairs, diagnose_disks, diagnose_quota, diagnose_archives,
+        diagnose_members, diagnose_identity, diagnose_clients, diagnose_shadows})
     rule(report, found);
   std::ranges::stable_sort(found, {}, &Finding::id);
   return found;

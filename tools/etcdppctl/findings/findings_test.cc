@@ -236,6 +236,14 @@ std::vector<Trouble> troubles_of_members() {
       {{"learner-ready"},
        [](Report& r) { m(r, 3).member.set_islearner(true), m(r, 3).status->set_islearner(true), r.given = {m(r, 3)}; },
        {"ctl http://10.0.0.1:2379 member promote 3"}},
+      {{},
+       [](Report& r) {
+         m(r, 3).member.set_islearner(true), m(r, 3).status->set_islearner(true), m(r, 3).metrics.shadow = true;
+         m(r, 3).status->set_version("3.6.17");
+       }},
+      {{"shadow-differs"},
+       [](Report& r) { m(r, 3).member.set_islearner(true), m(r, 3).metrics.shadow = m(r, 3).metrics.diverged = true; },
+       {"ctl given shadow report 3", "ctl given shadow remove 3"}},
       {{"versions-differ"}, [](Report& r) { m(r, 3).status->set_version("3.6.17"); }},
       {{"downgrade-enabled"},
        [](Report& r) { m(r, 3).status->mutable_downgradeinfo()->set_enabled(true); },

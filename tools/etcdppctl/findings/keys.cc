@@ -75,7 +75,7 @@ Finding corruption_alarm(const ClusterReport& report, std::uint64_t named) {
 
 void diagnose_keys(const ClusterReport& report, Findings& found) {
   for (const MemberAnswer& answer : report.members)
-    if (report.has_wrong_keys(answer)) found.push_back(wrong_keys(report, answer));
+    if (report.has_wrong_keys(answer) && !answer.metrics.shadow) found.push_back(wrong_keys(report, answer));
   if (report.dissent().undecided)
     found.push_back({"keys-undecided",
                      {},

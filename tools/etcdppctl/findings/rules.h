@@ -28,6 +28,8 @@ void diagnose_clocks(const ClusterReport& report, Findings& found);
 void diagnose_certificates(const ClusterReport& report, Findings& found);
 /// Members whose keys differ, and the alarm CORRUPT.
 void diagnose_keys(const ClusterReport& report, Findings& found);
+/// A shadow whose keys differ from the voters'.
+void diagnose_shadows(const ClusterReport& report, Findings& found);
 /// Damaged files, and refills.
 void diagnose_repairs(const ClusterReport& report, Findings& found);
 void diagnose_disks(const ClusterReport& report, Findings& found);

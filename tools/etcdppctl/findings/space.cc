@@ -36,6 +36,7 @@ using SpaceTest = bool (*)(const ClusterReport&, std::int64_t bytes, std::int64_
 
 Remedy mildest_remedy(const ClusterReport& report, const MemberAnswer& answer, SpaceTest is_enough) {
   const std::int64_t quota = quota_of(answer), in_use = answer.status->dbsizeinuse();
+  if (answer.metrics.shadow) return Remedy::kNone;  // it ignores its quota
   if (quota == 0 && report.has_alarm(etcdserverpb::NOSPACE)) return Remedy::kUnknown;
   if (is_enough(report, counted_bytes(answer), quota)) return Remedy::kNone;
   if (is_enough(report, in_use, quota)) return Remedy::kDefragment;

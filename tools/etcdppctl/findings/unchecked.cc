@@ -6,6 +6,7 @@
 
 #include "clocks.h"
 #include "findings.h"
+#include "reports/shadow_report.h"
 #include "rules.h"
 #include "text/counted.h"
 #include "text/go_text.h"
@@ -109,6 +110,9 @@ std::vector<std::string> notes_of(const ClusterReport& report) {
   note_repairs(report, notes);
   note_archive(report, notes);
   note_unreported_state(report, notes);
+  for (const MemberAnswer& answer : report.members)
+    if (answer.metrics.promoted_shadow || (answer.metrics.shadow && !answer.diverged()))
+      notes.push_back(shadow_summary(answer));
   for (const EndpointAnswer& answer : report.given)
     if (answer.obstacle == Obstacle::kGrpcProxy)
       notes.push_back("The endpoint " + answer.endpoint + " is a gRPC proxy. Where it forwards to is not checked.");

@@ -23,6 +23,8 @@ constexpr std::pair<std::string_view, bool ScrapedMetrics::*> kSwitches[] = {
     {"etcd_server_snapshot_apply_in_progress_total", &ScrapedMetrics::installs_snapshot},
     {"etcdpp_archive_interval_seconds", &ScrapedMetrics::archives},
     {"etcdpp_archive_unrestorable", &ScrapedMetrics::archive_unrestorable},
+    {"etcdpp_shadow", &ScrapedMetrics::shadow},
+    {"etcdpp_shadow_compares_only_compactions", &ScrapedMetrics::shadow_compares_only_compactions},
     {"etcdpp_state_diverged", &ScrapedMetrics::diverged},
     {"etcdpp_scrub_damaged", &ScrapedMetrics::scrub_found_damage},
     {"etcdpp_repair_waiting", &ScrapedMetrics::awaits_repair},
@@ -42,6 +44,13 @@ constexpr std::pair<std::string_view, std::int64_t ScrapedMetrics::*> kNumbers[]
     {"etcdpp_commit_overdue_seconds", &ScrapedMetrics::commit_overdue_seconds},
     {"etcdpp_wal_write_pending_seconds", &ScrapedMetrics::wal_write_pending_seconds},
     {"etcdpp_quorum_wait_seconds", &ScrapedMetrics::quorum_wait_seconds},
+    {"etcdpp_shadow_matches_total", &ScrapedMetrics::shadow_matches},
+    {"etcdpp_shadow_first_matched_revision", &ScrapedMetrics::shadow_first_revision},
+    {"etcdpp_shadow_matched_revision", &ScrapedMetrics::shadow_matched_revision},
+    {"etcdpp_shadow_matched_timestamp_seconds", &ScrapedMetrics::shadow_matched_seconds},
+    {"etcdpp_shadow_differing_revision", &ScrapedMetrics::shadow_differing_revision},
+    {"etcdpp_shadow_dissenting_voters", &ScrapedMetrics::shadow_dissenting_voters},
+    {"process_resident_memory_bytes", &ScrapedMetrics::process_resident_bytes},
     {"etcdpp_repair_received_bytes", &ScrapedMetrics::refilled_bytes},
     {"etcdpp_repair_last_timestamp_seconds", &ScrapedMetrics::last_repair_seconds},
     {"etcd_server_proposals_applied_total", &ScrapedMetrics::applied_index},
@@ -75,6 +84,7 @@ void read_own_state(const MetricSample& sample, ScrapedMetrics& facts) {
   if (sample.name.starts_with("etcdpp_")) facts.program = "etcdpp";
   if (sample.name == "etcd_server_version" && facts.program.empty()) facts.program = "etcd";
   if (sample.name == "etcd_server_id") facts.id = id_in(sample, "server_id");
+  if (sample.name == "etcdpp_shadow") facts.promoted_shadow = sample.value == 0;
   if (sample.name == "etcdpp_repair_refilling") facts.knows_repairs = true;
   if (sample.name == "etcdpp_archive_encryption_info") facts.archive_recipients = sample.label("recipients");
   if (sample.name == "etcdpp_time_seconds") facts.time_seconds = whole(sample);

@@ -56,6 +56,17 @@ struct ScrapedMetrics {
   std::int64_t refilled_bytes = 0;
   std::int64_t last_repair_seconds = 0;  ///< since 1970; 0 if there was none
 
+  bool shadow = false;
+  bool promoted_shadow = false;  ///< it runs with --shadow, but votes
+  bool shadow_compares_only_compactions = false;
+  std::int64_t shadow_matches = 0;
+  std::int64_t shadow_first_revision = 0;
+  std::int64_t shadow_matched_revision = 0;
+  std::int64_t shadow_matched_seconds = 0;  ///< since 1970
+  std::int64_t shadow_differing_revision = 0;
+  std::int64_t shadow_dissenting_voters = 0;
+  std::int64_t process_resident_bytes = 0;
+
   bool archives = false;
   std::int64_t archived_seconds = 0;  ///< the time of the newest archived write, since 1970; 0 if there is none
   std::int64_t archive_lag_seconds = 0;

@@ -38,7 +38,7 @@ std::string MemberAnswer::role() const {
   if (hidden() || (!status && speaks() && !diverged())) return "unknown";
   if (diverged()) return "diverged";
   if (!status) return member.name().empty() && member.id() != 0 ? "not started" : "no answer";
-  if (status->islearner()) return "learner";
+  if (status->islearner()) return metrics.shadow ? "shadow" : "learner";
   if (status->leader() == 0) return "no leader";
   return status->leader() == member.id() ? "leader" : "follower";
 }

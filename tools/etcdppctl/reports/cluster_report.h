@@ -41,7 +41,7 @@ struct MemberAnswer : EndpointAnswer {
   std::optional<usage::Report> clients{};
   std::string clients_error{};  ///< why a member that should tell that has not
 
-  /// "leader", "follower", "learner", "no leader", "diverged", "not started", "unknown" or "no answer".
+  /// "leader", "follower", "learner", "shadow", "no leader", "diverged", "not started", "unknown" or "no answer".
   std::string role() const;
   /// The name, or "Member " and the id. If the list of members is not known, it is the endpoint.
   std::string title() const;

@@ -51,6 +51,7 @@ inline constexpr auto kFindingIds = std::to_array<std::string_view>({
     "keys-differ",
     "keys-undecided",
     "wrong-peer-url",
+    "shadow-differs",
     "peer-link",
     "member-out-of-reach",
     "member-cut-off",

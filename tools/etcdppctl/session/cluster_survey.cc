@@ -332,6 +332,8 @@ Outcome<ClusterReport> survey_space(Session& session) {
   return with_members(ClusterSurvey(session).examine(how, std::max(limit_of(how), kLongestMeasuring)));
 }
 
+Outcome<ClusterReport> ask_members(Session& session) { return with_members(ClusterSurvey(session).ask(session.short_call())); }
+
 Outcome<std::unique_ptr<client::Client>> serving_client(Session& session, const ClusterReport& report, std::uint64_t left_out) {
   auto client = session.client_of(report.serving_endpoints(left_out).at(0));
   if (!client) return failed(client.error());

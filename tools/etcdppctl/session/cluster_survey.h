@@ -63,6 +63,9 @@ Outcome<ClusterReport> survey_members(Session& session);
 /// The same, and it takes up to a minute to measure the keys if space is short.
 Outcome<ClusterReport> survey_space(Session& session);
 
+/// Like survey_members(), but no member has to read or hash its keys.
+Outcome<ClusterReport> ask_members(Session& session);
+
 /// A client of the leader or, if that is `left_out`, of another member that serves. The report must have such a member.
 Outcome<std::unique_ptr<client::Client>> serving_client(Session& session, const ClusterReport& report, std::uint64_t left_out = 0);
 

@@ -1,12 +1,12 @@
 #include <algorithm>
 #include <ostream>
-#include <thread>
 
 #include "cluster_commands.h"
 #include "named_member.h"
 #include "session/cluster_survey.h"
 #include "session/printed_command.h"
 #include "session/session.h"
+#include "session/when_healthy.h"
 #include "text/go_text.h"
 
 namespace etcdpp::ctl {
@@ -14,22 +14,10 @@ namespace {
 
 namespace pb = etcdserverpb;
 
-/// After a removal, the others may need some seconds until they accept a new member.
-constexpr auto kPatience = std::chrono::seconds(20);
-
 std::string urls_text(const pb::Member& member) {
   std::string text;
   for (const std::string& url : member.peerurls()) text += (text.empty() ? "" : ",") + url;
   return text;
-}
-
-/// Repeats a change of the members while the others have not been connected for long enough.
-template <typename Change>
-auto when_healthy(const Change& change) {
-  for (const auto deadline = std::chrono::steady_clock::now() + kPatience;; std::this_thread::sleep_for(std::chrono::milliseconds(500))) {
-    auto changed = change();
-    if (changed || !client::description(changed.error()).contains("unhealthy cluster") || std::chrono::steady_clock::now() > deadline) return changed;
-  }
 }
 
 Outcome<pb::MemberAddResponse> add_again(client::Client& client, const Session& session, const ClusterReport& report, const pb::Member& lost) {
