@@ -37,7 +37,8 @@ struct LiveState {
 
 base::Result<LiveState> ask_live_state(Session& session, const std::string& endpoint) {
   ETCDPP_ASSIGN(const auto client, session.client_of(endpoint));
-  ETCDPP_ASSIGN(const auto hash, client->hash_kv({}, session.short_call()));
+  ETCDPP_ASSIGN(auto hash, client->hash_kv({}, session.short_call()));
+  if (hash.hash_revision() == 0) hash.set_hash_revision(hash.header().revision());  // etcd 3.5 does not set it
   ETCDPP_ASSIGN(const auto status, client->status({}, session.short_call()));
   // The applied index is published an instant after the keys, but the commit index is never behind them.
   return LiveState{hash, std::max(status.raftindex(), status.raftappliedindex()), endpoint, client->options().tls};
