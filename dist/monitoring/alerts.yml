@@ -61,12 +61,19 @@ groups:
   - name: etcdpp-data
     rules:
       - alert: EtcdppMemberDiverged
-        expr: etcdpp_state_diverged{job=~".*etcd.*"} == 1
+        expr: etcdpp_state_diverged{job=~".*etcd.*"} == 1 unless etcdpp_shadow{job=~".*etcd.*"} == 1
         labels: {severity: critical}
         annotations:
           summary: "The data of {{ $labels.instance }} differ from those of the majority."
           description: "The member refuses clients. `etcdppctl status` shows the command that repairs it."
           runbook_url: docs/runbooks/data-corruption.md
+      - alert: EtcdppShadowDiffers
+        expr: etcdpp_state_diverged{job=~".*etcd.*"} == 1 and etcdpp_shadow{job=~".*etcd.*"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The keys of the shadow {{ $labels.instance }} differ from the voters'."
+          description: "The cluster is not affected, but its archive gets no new base snapshots. Replace the shadow."
+          runbook_url: docs/operations/shadow.md#if-the-shadow-differs
       - alert: EtcdppMemberRepaired
         expr: time() - etcdpp_repair_last_timestamp_seconds{job=~".*etcd.*"} < 3600 and etcdpp_repair_last_timestamp_seconds{job=~".*etcd.*"} > 0
         labels: {severity: warning}

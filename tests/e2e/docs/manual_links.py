@@ -51,6 +51,7 @@ PUBLISHED_LINKS = {
     "docs/operations/repair.md#the-scrub",
     "docs/operations/security.md",
     "docs/operations/security.md#the-audit-log",
+    "docs/operations/shadow.md#if-the-shadow-differs",
     "docs/operations/statefulset.md",
     "docs/operations/systemd.md",
     "docs/operations/takeover.md",

@@ -68,6 +68,7 @@ CASES = {
         },
     ),
     "MemberDiverged": (0, {"etcdpp_state_diverged": turns(0, 1)}),
+    "ShadowDiffers": (0, {"etcdpp_state_diverged": turns(0, 1), "etcdpp_shadow": "1x240"}),
     "MemberRepaired": (0, {"etcdpp_repair_last_timestamp_seconds": turns(0, 7200)}),
     "RepairStalls": (10, {"etcdpp_repair_refilling": turns(0, 1), "etcdpp_repair_waiting": "0x240"}),
     "DataDiffer": (0, {"etcdpp_state_mismatches_total": turns(0, 1)}),
@@ -238,7 +239,8 @@ def scrape(cluster, prometheus):
     alarm = {"action": "ACTIVATE", "alarm": "NOSPACE", "memberID": cluster.status_of(first)["header"]["member_id"]}
     cluster.call(first, "/v3/maintenance/alarm", alarm)
     cluster.install(cluster.ca.issue("renewed", hosts=LOOPBACK, usage="serverAuth"))
-    queries = list(alert_queries(prometheus))
+    # Only a shadow has that metric, and shadow_faults.py checks it.
+    queries = [query for query in alert_queries(prometheus) if not query[0].startswith("etcdpp_shadow{")]
     wait_until("each metric of an alert exists", lambda: answered(queries), 120, lambda: queries)
     cluster.install(cluster.ca.issue("sound", hosts=LOOPBACK))
     last.end(kill=True)
