@@ -110,8 +110,10 @@ void Http2Call::feed(std::string_view bytes) {
     part_.append(bytes.substr(taken, n));
     taken += n;
     if (part_.size() == message_size_) {
-      settle_receive_budget();
+      // A unary call keeps its grant until the handler has said whether the request is queued.
+      if (waiting() || method_->kind == MethodKind::kBidiStream) settle_receive_budget();
       deliver(part_);
+      if (granted()) session_->receive_share().release(*this);
       part_.clear();
       if (queued_) std::string().swap(part_);
     }

@@ -93,8 +93,8 @@ class ReceiveShare {
     serve();
   }
 
-  /// A complete request of this size waits in a queue of the server. That delays further grants to this connection, but
-  /// not to a connection that has nothing queued.
+  /// A complete request of this size waits in a queue of the server. That delays further grants to this connection. When
+  /// the thread has queued as much as its budget, each connection may hold only one message.
   void add_queued(std::size_t size) {
     queued_ += size;
     budget_.queued_ += size;
@@ -122,8 +122,9 @@ class ReceiveShare {
 
  private:
   bool fits(std::size_t size) const {
-    if (queued_ != 0 && (queued_ + used_ + size > limit_ || budget_.queued_ + size > budget_.limit_)) return false;
-    return (used_ == 0 || used_ + size <= limit_) && (budget_.used_ == 0 || budget_.used_ + size <= budget_.limit_);
+    const std::size_t held = queued_ + used_;
+    if (held != 0 && (held + size > limit_ || budget_.queued_ + size > budget_.limit_)) return false;
+    return budget_.used_ == 0 || budget_.used_ + size <= budget_.limit_;
   }
   void take(ReceiveGrant& grant) {
     grant.state_ = ReceiveGrant::State::kGranted;

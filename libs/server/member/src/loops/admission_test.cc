@@ -57,7 +57,7 @@ TEST_CASE_FIXTURE(FullAdmission, "admission: a quiet connection goes before a lo
 
 TEST_CASE_FIXTURE(FullAdmission, "admission: a full queue refuses the newest write of the heaviest connection") {
   Admission::Ticket newest = 0;
-  for (int i = 0; i < 127; ++i) newest = enqueue(1, kMiB);
+  for (int i = 0; i < 255; ++i) newest = enqueue(1, kMiB);
   CHECK(!admission.next(now));
   enqueue(2, kMiB);
   CHECK(decides(newest, Admission::Verdict::kRefuse));

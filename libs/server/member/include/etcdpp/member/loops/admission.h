@@ -17,7 +17,7 @@ struct AdmissionLimits {
   std::uint64_t max_window_bytes = 16U << 20;
   /// Room beside the window for writes of up to an eighth of this size, from connections that have nothing queued.
   std::uint64_t reserve_bytes = 256U << 10;
-  std::uint64_t max_queued_bytes = 128U << 20;
+  std::uint64_t max_queued_bytes = 256U << 20;
 };
 
 /// Decides when the write of a client may enter raft (see docs/operations/overload.md).
