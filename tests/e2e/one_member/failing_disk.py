@@ -87,7 +87,7 @@ def hangs():
 
 
 def floods():
-    """More than the inbox holds, while the disk hangs: the sockets are not read, and nobody is refused."""
+    """More than the admission queue holds, while the disk hangs: flow control holds the puts back, and nobody is refused."""
     generator = os.path.join(os.path.dirname(SERVER), "put_generator")
     if not os.access(generator, os.X_OK):
         print(f"SKIPPED: puts while the disk hangs: there is no {generator}")
