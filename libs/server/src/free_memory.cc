@@ -1,6 +1,8 @@
 #include "free_memory.h"
 
+#include <array>
 #include <cstdio>
+#include <fcntl.h>
 #include <malloc.h>
 #include <unistd.h>
 
@@ -9,12 +11,17 @@ extern "C" [[gnu::weak]] void mi_collect(bool force);
 
 namespace etcdpp::server {
 
-std::size_t own_memory_bytes() {
-  std::FILE* file = std::fopen("/proc/self/statm", "re");
-  if (!file) return 0;
+MemoryGauge::MemoryGauge() : file_(::open("/proc/self/statm", O_RDONLY | O_CLOEXEC)) {}
+
+MemoryGauge::~MemoryGauge() {
+  if (file_ >= 0) ::close(file_);
+}
+
+std::size_t MemoryGauge::own_bytes() const {
+  std::array<char, 256> text{};
+  if (::pread(file_, text.data(), text.size() - 1, 0) <= 0) return 0;
   unsigned long size = 0, resident = 0, of_files = 0;
-  const int read = std::fscanf(file, "%lu %lu %lu", &size, &resident, &of_files);
-  std::fclose(file);
+  const int read = std::sscanf(text.data(), "%lu %lu %lu", &size, &resident, &of_files);
   return read == 3 && resident > of_files ? (resident - of_files) * static_cast<std::size_t>(sysconf(_SC_PAGESIZE)) : 0;
 }
 

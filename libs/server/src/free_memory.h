@@ -29,8 +29,20 @@ class PeakWatch {
   int left_ = 1;
 };
 
-/// The memory of the process that does not belong to a file.
-std::size_t own_memory_bytes();
+/// Measures the memory of the process. It keeps its file in /proc open, because opening costs more than reading.
+class MemoryGauge {
+ public:
+  MemoryGauge();
+  ~MemoryGauge();
+  MemoryGauge(const MemoryGauge&) = delete;
+  MemoryGauge& operator=(const MemoryGauge&) = delete;
+
+  /// The resident memory that does not belong to a file, or 0 without /proc.
+  std::size_t own_bytes() const;
+
+ private:
+  const int file_;
+};
 
 /// Returns the free memory of the calling thread to the system. This takes about a millisecond per gigabyte in use.
 void release_free_memory();

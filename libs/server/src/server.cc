@@ -312,7 +312,7 @@ base::Result<> Server::Running::start(Options options) {
   if (const auto started = scrub_ ? scrub_->start() : base::Result<>(); !started)
     logger_.error("failed to start the scrub; raise the limit on threads, and restart the member", {{"error", started.error().message()}});
   maintenance_->defragment_at_start();
-  root_reset_.emplace(member_->basics(), member_->cluster(), member_->storage(), io_[0], audit_log_.get(), keyring_->bcrypt_cost());
+  root_reset_.emplace(member_->basics(), member_->cluster(), member_->storage(), io_[0], audit_log_.get(), keyring_->bcrypt_cost(), threads_->root_requests());
   for (const auto& listener : monitoring_listeners_) {
     listener->start();
     logger_.info("serving metrics", {{"address", listener->address()}});

@@ -40,6 +40,7 @@ void Threads::start() {
     member_.preallocator().probe(member_.clock());
     const auto keep_room = [this] { return member_.space_reclaimer().step(archiver_ ? archiver_->unarchived_segments() : 0); };
     while (!member_.deletion_detector().check() && member_.preallocator().wait_for(prealloc_stop_.get_token(), keep_room())) {
+      root_requests_.check();
     }
   });
   threads_.emplace_back([this] {
@@ -78,7 +79,7 @@ void Threads::do_chores(base::Instant now) {
   }
   if (now >= next_memory_look_) {
     next_memory_look_ = now + kMemoryInterval;
-    if (peak_.is_over(own_memory_bytes())) release_memory();
+    if (peak_.is_over(memory_.own_bytes())) release_memory();
   }
 }
 

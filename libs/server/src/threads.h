@@ -15,6 +15,7 @@
 #include "core.h"
 #include "diagnostics/diagnostics.h"
 #include "free_memory.h"
+#include "root_reset/root_request_watch.h"
 
 namespace etcdpp::server {
 
@@ -32,6 +33,7 @@ class Threads {
   void stop();
 
   Core& core() { return core_; }
+  RootRequestWatch& root_requests() { return root_requests_; }
 
  private:
   /// Runs after each tick.
@@ -51,6 +53,7 @@ class Threads {
   Core core_;
   std::atomic<bool> stopping_{false};
   std::stop_source prealloc_stop_;
+  RootRequestWatch root_requests_{member_.config().effective_data_dir()};
   std::vector<std::thread> threads_;
 
   // Only do_chores() uses these.
@@ -58,6 +61,7 @@ class Threads {
   base::Instant next_memory_look_;
   base::Instant next_moment_{};
   base::Instant next_sample_{};
+  MemoryGauge memory_;
   PeakWatch peak_;
 };
 

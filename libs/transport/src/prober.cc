@@ -5,12 +5,12 @@
 #include <utility>
 
 #include <etcdpp/base/rfc3339.h>
+#include <etcdpp/transport/peer_checks.h>
 
 namespace etcdpp::transport {
 namespace {
 
-constexpr base::Duration kProbeInterval = std::chrono::milliseconds(3500);
-static_assert(kProbeInterval < net::HttpClient::kIdleTime, "a probe over a new connection would measure its handshakes too");
+static_assert(kPeerCheckInterval < net::HttpClient::kIdleTime, "a probe over a new connection would measure its handshakes too");
 constexpr std::size_t kRememberedProbes = 3;
 constexpr std::chrono::seconds kLargestClockDifference{1};
 
@@ -32,7 +32,7 @@ std::chrono::milliseconds least_clock_difference(std::int64_t theirs, std::int64
   return std::clamp(std::chrono::milliseconds::zero(), lowest, lowest + std::chrono::ceil<std::chrono::milliseconds>(round_trip));
 }
 
-Prober::Prober(PeerLink& link) : link_(link) { next(); }
+Prober::Prober(PeerLink& link) : link_(link) { link_.context.thread.arm(*this, link_.context.thread.now() + kPeerCheckInterval); }
 
 void Prober::connected() {
   if (latest_.empty() && !call_) link_.context.thread.arm(*this, link_.context.thread.now());
@@ -40,7 +40,7 @@ void Prober::connected() {
 
 void Prober::next() {
   call_.reset();
-  link_.context.thread.arm(*this, link_.context.thread.now() + kProbeInterval);
+  link_.context.thread.arm(*this, next_peer_check(link_.context.thread.now()));
 }
 
 void Prober::on_timer() {

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include <etcdpp/transport/peer_checks.h>
+
 using namespace etcdpp::transport;
 
 TEST_CASE("transport: the time in a probe's answer is read in every zone") {
@@ -12,6 +14,12 @@ TEST_CASE("transport: the time in a probe's answer is read in every zone") {
   for (const char* bad : {"", "{}", R"("Now":"")", R"("Now":"2023-13-14T22:13:20Z")", R"("Now":"2023-11-14T22:13:20")", R"("Now":"2023-11-14T22:13:nanZ")"}) {
     CHECK_MESSAGE(!probed_time(bad), bad);
   }
+}
+
+TEST_CASE("transport: periodic questions to peers fall on the same times, whenever they began") {
+  const base::Instant check = next_peer_check(base::Instant(std::chrono::hours(1)));
+  for (base::Duration since{}; since < kPeerCheckInterval; since += std::chrono::milliseconds(499))
+    CHECK((next_peer_check(check + since) == check + kPeerCheckInterval));
 }
 
 TEST_CASE("transport: a slow probe never makes clocks seem further apart than they are") {

@@ -127,9 +127,13 @@ base::Result<RootRequests> RootRequests::open(const std::string& data_dir) {
   return RootRequests(std::move(directory));
 }
 
+bool RootRequests::pending() const {
+  struct stat any{};
+  return ::fstatat(directory_.number(), kRequestName, &any, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
 base::Result<std::optional<RootRequests::Request>> RootRequests::take() const {
-  if (struct stat any{}; ::fstatat(directory_.number(), kRequestName, &any, AT_SYMLINK_NOFOLLOW) != 0)
-    return std::nullopt;
+  if (!pending()) return std::nullopt;
   Descriptor file(::openat(directory_.number(), kRequestName, kRequestFlags));
   std::string_view wrong = distrust(directory_, file);
   const std::string line = wrong.empty() ? text_of_file(file) : "";

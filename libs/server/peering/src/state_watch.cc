@@ -9,12 +9,13 @@
 #include <etcdpp/member/member.h>
 #include <etcdpp/peering/peer_network.h>
 #include <etcdpp/state/divergence.h>
+#include <etcdpp/transport/peer_checks.h>
 
 namespace etcdpp::server {
 
 namespace {
 
-constexpr base::Duration kInterval = std::chrono::milliseconds(3500);
+constexpr base::Duration kInterval = transport::kPeerCheckInterval;
 static_assert(kInterval < net::HttpClient::kIdleTime, "each question would need a new connection");
 constexpr base::Duration kPatience = std::chrono::seconds(2);
 /// Whoever changes what enters a sum must change this name.
@@ -48,7 +49,7 @@ StateWatch::StateWatch(Member& member, PeerNetwork& network, net::IoThread& thre
 }
 
 void StateWatch::on_timer() {
-  thread_.arm(*this, thread_.now() + kInterval);
+  thread_.arm(*this, transport::next_peer_check(thread_.now()));
   network_.ask_others({.target = "/etcdpp/state-sums"}, kPatience, [this](const PeerAnswers& answers) {
     std::map<raft::NodeId, StateSums::Told> others;
     for (const auto& [id, answer] : answers)

@@ -3,10 +3,8 @@
 #include <pthread.h>
 
 #include <chrono>
-#include <condition_variable>
 #include <future>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include <fmt/format.h>
@@ -21,7 +19,6 @@ namespace etcdpp::server {
 
 namespace {
 
-constexpr auto kBetweenLooksForRequests = std::chrono::seconds(1);
 constexpr auto kBetweenLooksForStop = std::chrono::milliseconds(20);
 
 /// Gives `ask` a callback for a Result, lets the loops work, and waits until they have called it.
@@ -39,25 +36,23 @@ base::Result<> await_cluster(const Cluster& cluster, const std::stop_token& stop
 }  // namespace
 
 RootReset::RootReset(const Basics& basics, const Cluster& cluster, const Storage& storage, base::Executor& home,
-                     audit::Log* audit_log, unsigned bcrypt_cost)
+                     audit::Log* audit_log, unsigned bcrypt_cost, RootRequestWatch& watch)
     : basics_(basics),
       cluster_(cluster),
       storage_(storage),
       home_(home),
       audit_log_(audit_log),
       bcrypt_cost_(bcrypt_cost),
+      watch_(watch),
       thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
 void RootReset::run(const std::stop_token& stop) {
   ::pthread_setname_np(::pthread_self(), "reset-root");
-  const auto requests = RootRequests::open(basics_.config.effective_data_dir());
+  const auto& requests = watch_.requests();
   if (!requests)
     return basics_.logger.warn("`etcdppctl auth reset-root` cannot reach this member",
                                {{"error", requests.error().message()}});
-  std::mutex mutex;  // guards no data
-  std::condition_variable_any stopped;
-  std::unique_lock lock(mutex);
-  while (!stopped.wait_for(lock, stop, kBetweenLooksForRequests, [&] { return stop.stop_requested(); })) {
+  while (watch_.wait(stop)) {
     const auto request = requests->take();
     if (!request) {
       basics_.logger.warn(

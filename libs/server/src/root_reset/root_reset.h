@@ -12,6 +12,7 @@
 #include <etcdpp/member/ports/storage.h>
 
 #include "root_plan.h"
+#include "root_request_watch.h"
 
 namespace etcdpp::server {
 
@@ -24,7 +25,7 @@ class RootReset {
  public:
   /// `audit_log` may be null.
   RootReset(const Basics& basics, const Cluster& cluster, const Storage& storage, base::Executor& home,
-            audit::Log* audit_log, unsigned bcrypt_cost);
+            audit::Log* audit_log, unsigned bcrypt_cost, RootRequestWatch& watch);
 
  private:
   void run(const std::stop_token& stop);
@@ -37,6 +38,7 @@ class RootReset {
   base::Executor& home_;
   audit::Log* const audit_log_;
   const unsigned bcrypt_cost_;
+  RootRequestWatch& watch_;
   std::jthread thread_;  // last, so that it ends first
 };
 

@@ -68,6 +68,8 @@ class RootRequests {
     /// Appends the answer to the file. It is not an error if the sender has stopped waiting.
     void answer(const RootAnswer& with) const;
   };
+  /// Whether the file exists. Any thread may call this.
+  bool pending() const;
   /// Returns each request once. Without one, this costs one system call. A file that breaks the rules is removed, and
   /// the context of the error says what was wrong with it.
   base::Result<std::optional<Request>> take() const;
