@@ -1,6 +1,9 @@
 // Runs a program as if its disk were slow: each of its syncs takes that many microseconds longer.
 //
-//     slow_syncs <microseconds> <program> [argument]...
+//     slow_syncs <microseconds>[,<MB/s>] <program> [argument]...
+//
+// With a rate, a sync also waits until a disk of that throughput would have written all that the program has dirtied,
+// as on a cloud volume. Linux does not count writes to a tmpfs.
 //
 // The syncs are fsync, fdatasync, msync, and writes with O_DSYNC or RWF_DSYNC. io_uring, whose syncs nobody can see, is
 // refused as in a container. The program keeps this process id; a child holds its system calls back, by seccomp.
@@ -21,12 +24,14 @@
 #include <cerrno>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <deque>
 #include <fstream>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace {
@@ -101,8 +106,39 @@ void open_for(int listener, const seccomp_notif& call) {
   ::close(file);
 }
 
+/// Decides when the syncs of the parent process end.
+class SlowDisk {
+ public:
+  explicit SlowDisk(const char* description) {
+    char* rest = nullptr;
+    latency_ = std::chrono::microseconds(std::strtol(description, &rest, 10));
+    if (*rest == ',') bytes_per_microsecond_ = std::strtol(rest + 1, nullptr, 10);
+  }
+
+  SteadyClock::time_point end_of_next_sync() {
+    idle_at_ = std::max(idle_at_, SteadyClock::now());
+    if (bytes_per_microsecond_ > 0) idle_at_ += std::chrono::microseconds(newly_dirtied() / bytes_per_microsecond_);
+    return idle_at_ + latency_;
+  }
+
+ private:
+  std::int64_t newly_dirtied() {
+    std::ifstream counters(counters_path_);
+    std::string name;
+    for (std::int64_t bytes = 0; counters >> name >> bytes;)
+      if (name == "write_bytes:") return bytes - std::exchange(dirtied_, bytes);
+    return 0;
+  }
+
+  const std::string counters_path_ = "/proc/" + std::to_string(::getppid()) + "/io";
+  std::chrono::microseconds latency_{};
+  std::int64_t bytes_per_microsecond_ = 0;
+  std::int64_t dirtied_ = 0;
+  SteadyClock::time_point idle_at_{};
+};
+
 /// Returns when the program has ended.
-void hold_back(int listener, std::chrono::microseconds delay) {
+void hold_back(int listener, SlowDisk disk) {
   ::prctl(PR_SET_TIMERSLACK, 1);
   std::deque<std::pair<SteadyClock::time_point, __u64>> held;
   for (;;) {
@@ -123,7 +159,7 @@ void hold_back(int listener, std::chrono::microseconds delay) {
     if (call.data.nr == SYS_openat)
       open_for(listener, call);
     else
-      held.emplace_back(SteadyClock::now() + delay, call.id);
+      held.emplace_back(disk.end_of_next_sync(), call.id);
   }
 }
 
@@ -149,7 +185,7 @@ int pass_descriptor(int socket, int descriptor) {
 
 int main(int argc, char** argv) {
   if (argc < 3) {
-    std::fputs("usage: slow_syncs <microseconds> <program> [argument]...\n", stderr);
+    std::fputs("usage: slow_syncs <microseconds>[,<MB/s>] <program> [argument]...\n", stderr);
     return 2;
   }
   std::array<int, 2> sockets{};
@@ -158,7 +194,7 @@ int main(int argc, char** argv) {
   must(child >= 0, "slow_syncs: fork");
   ::close(sockets[child == 0 ? 1 : 0]);
   if (child == 0) {
-    hold_back(pass_descriptor(sockets[0], -1), std::chrono::microseconds(std::strtol(argv[1], nullptr, 10)));
+    hold_back(pass_descriptor(sockets[0], -1), SlowDisk(argv[1]));
     return 0;
   }
   ::prctl(PR_SET_PTRACER, child);  // it reads the names of files

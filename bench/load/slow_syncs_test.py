@@ -23,7 +23,7 @@ SYNCS = (
 )
 
 
-def run(delay: float, flags: str, statement: str) -> tuple[float, bytes]:
+def run(delay: float, flags: str, statement: str, rate: str = "") -> tuple[float, bytes]:
     """Runs the statement on a file that is opened with these flags. Returns its seconds and the file's content."""
     script = f"""
 import mmap, os, time
@@ -34,7 +34,7 @@ print(time.monotonic() - began)
 """
     with tempfile.TemporaryDirectory() as folder, open(f"{folder}/file", "w+b", buffering=0) as file:
         file.write(b"old")
-        command = [PROGRAM, str(round(delay * 1e6)), sys.executable, "-c", script]
+        command = [PROGRAM, str(round(delay * 1e6)) + rate, sys.executable, "-c", script]
         seconds = float(subprocess.run(command, cwd=folder, stdout=subprocess.PIPE, check=True, timeout=120).stdout)
         file.seek(0)
         return seconds, file.read()
@@ -47,6 +47,12 @@ class SlowSyncs(unittest.TestCase):
                 seconds, content = run(DELAY, flags, statement)
                 self.assertGreaterEqual(seconds, DELAY)
                 self.assertEqual(content, b"xld" if "write" in statement else b"old")
+
+    def test_a_sync_waits_for_the_bytes_that_linux_has_counted(self) -> None:
+        write = "os.write(file, bytes(400_000)); counters = open('/proc/self/io', 'rb').read(); os.fsync(file)"
+        seconds, content = run(0, "0", f"{write}; os.write(file, counters)", rate=",2")
+        counted = int(content.split(b"write_bytes:")[1].split()[0])
+        self.assertGreaterEqual(seconds, counted / 2e6)
 
     def test_a_plain_write_ends_although_syncs_take_an_hour(self) -> None:
         self.assertEqual(run(3600, "0", "os.write(file, b'x'); os.pwritev(file, [b'y'], 1)")[1], b"xyd")
