@@ -84,6 +84,7 @@ etcdpp_add_long_test(interrupted_restores 5 [[tests/e2e/run snapshots --seed $RA
 etcdpp_add_long_test(restored_revisions 10 [[tests/e2e/run go_back --seed $RANDOM --restores 200]])
 etcdpp_add_long_test(random_backups 10 [[tests/e2e/run random_backups --seed $RANDOM --timelines 8 --steps 12 --restores 300 --audit-delay 11]])
 etcdpp_add_long_test(restores_through_long_outages 17 [[OUTAGE_SECONDS=310 tests/e2e/run restore_failures]])
+etcdpp_add_long_test(shadow_faults_and_upgrades 8 [[tests/e2e/run shadow_faults --long]])
 etcdpp_add_long_test(disaster_drill 5 [[tests/e2e/run disaster_drill]])
 etcdpp_add_long_test(restore_beside_release 2 [[tests/long/with_release 9df2d3d9 tests/e2e/run restore_isolation]])
 etcdpp_add_long_test(same_as_botocore 1 [[tests/e2e/run same_as_botocore --seed $RANDOM --cases 300]])
