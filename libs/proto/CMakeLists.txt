@@ -4,7 +4,7 @@ set(schemas
   raftpb/raft.proto walpb/record.proto snappb/snap.proto leasepb/lease.proto
   etcdserverpb/rpc.proto etcdserverpb/raft_internal.proto etcdserverpb/etcdserver.proto
   v3lockpb/v3lock.proto v3electionpb/v3election.proto
-  healthpb/health.proto)
+  healthpb/health.proto usagepb/usage.proto)
 set(schema_root "${PROJECT_SOURCE_DIR}/proto")
 set(out "${CMAKE_CURRENT_BINARY_DIR}/gen")
 file(MAKE_DIRECTORY "${out}")

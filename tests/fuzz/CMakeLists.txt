@@ -17,6 +17,7 @@ etcdpp_compile_alone("${CMAKE_SOURCE_DIR}/libs/config/src/help.cc")
 etcdpp_add_fuzz_target(config_file SOURCE config_file.cc LIBRARIES base config SEEDS tests/fuzz/config_file.yml)
 etcdpp_add_fuzz_target(tokens SOURCE tokens.cc LIBRARIES base keys config credentials MAX_SIZE 1024)
 etcdpp_add_fuzz_target(audit_line SOURCE audit_line.cc LIBRARIES base raft proto audit DEPS nlohmann_json::nlohmann_json)
+etcdpp_add_fuzz_target(usage_report SOURCE usage_report.cc LIBRARIES base usage DEPS etcdpp::messages SECONDS 1 MAX_SIZE 512)
 etcdpp_add_fuzz_target(trace_parent SOURCE trace_parent.cc LIBRARIES base keys net tracing SEEDS tests/fuzz/trace_parent.txt SECONDS 1 MAX_SIZE 128)
 # Only one file of the console is needed, and the whole library takes long to compile.
 etcdpp_add_fuzz_target(readable SOURCE readable.cc LIBRARIES base DEPS etcdpp::inspect SECONDS 1)

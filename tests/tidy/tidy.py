@@ -50,6 +50,7 @@ ROOMS = {
     "console": {"base", "mvcc", "kubernetes", "inspect", "net"},
     "scrub": {"base", "wal", "backend"},
     "metrics": {"base"},
+    "usage": {"base"},
     "query": {"base", "proto", "backend", "mvcc"},
     "member_tls": {"base", "config", "net", "metrics"},
 }
@@ -58,7 +59,7 @@ ROOMS["state"] = {"base", "config", "raft", "proto", "wal", "bolt", "backend", "
 ROOMS["datadir"] = ROOMS["state"] | {"state", "repair"}
 ROOMS["member"] = ROOMS["datadir"] | {"datadir"}
 ROOMS["peering"] = ROOMS["member"] | {"member", "net", "transport", "member_tls", "archive", "scrub"}
-ROOMS["api"] = ROOMS["peering"] | {"peering", "audit", "credentials"}
+ROOMS["api"] = ROOMS["peering"] | {"peering", "audit", "credentials", "usage"}
 ROOMS["server"] = ROOMS["api"] | {"api", "gateway", "tracing"}
 
 # What a folder must not include, not even through other headers, and why. Tests may.
@@ -74,7 +75,7 @@ FOREIGN = {
     "gRPC": (r"grpc(pp)?/|.*\.grpc\.pb\.h", ("libs/client/src", "tests", "bench")),
     "protobuf": (r"google/protobuf/|.*\.pb\.h",
                  ("libs/proto", "libs/audit/src", "libs/auth", "libs/wal/src", "libs/inspect/src", "libs/gateway/src", "libs/proxy/src", "libs/client", "tools", "tests", "bench",
-                  "libs/recovery/src", "libs/server/query", "libs/server/state", "libs/server/datadir/src", "libs/server/member", "libs/server/peering", "libs/server/api", "libs/server/src")),
+                  "libs/recovery/src", "libs/server/query", "libs/server/usage/src", "libs/server/state", "libs/server/datadir/src", "libs/server/member", "libs/server/peering", "libs/server/api", "libs/server/src")),
     "a JSON library": (r"nlohmann/", ("libs/inspect/src", "libs/config/src", "libs/kubernetes/src", "libs/inspect/console/src", "tools", "tests", "bench",
                                       "libs/credentials/src", "libs/proxy/src", "libs/repair/src", "libs/server/state/src", "libs/server/peering/src", "libs/server/api/src", "libs/backup/objects/src")),
     "CLI11": (r"CLI/", ("tools", "tests", "bench")),

@@ -2,21 +2,11 @@
 
 #include <algorithm>
 
+#include <etcdpp/base/key_prefix.h>
+
 namespace etcdpp::inspect {
 
-namespace {
-
-/// The rest of a longer key does not belong to its prefix.
-constexpr std::size_t kLongestPrefix = 256;
-
-}  // namespace
-
-base::BytesView HotPrefixes::prefix_of(base::BytesView key) {
-  key = key.substr(0, kLongestPrefix);
-  const std::size_t slash = key.rfind('/');
-  if (slash != base::BytesView::npos) return key.substr(0, slash + 1);
-  return key.substr(0, key.find_first_of("0123456789"));
-}
+base::BytesView HotPrefixes::prefix_of(base::BytesView key) { return base::key_prefix(key); }
 
 void HotPrefixes::add(base::BytesView key, std::uint64_t bytes) {
   const base::BytesView prefix = prefix_of(key);

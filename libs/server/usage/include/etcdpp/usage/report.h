@@ -30,8 +30,8 @@ struct Counts {
   double calls = 0;           ///< Calls, and requests within streams.
   double received_bytes = 0;  ///< From the client, as protobuf messages.
   double sent_bytes = 0;      ///< To the client.
-  double keys_read = 0;
-  double writes = 0;  ///< Requested puts and deletions.
+  double keys_read = 0;       ///< By ranges outside of transactions.
+  double writes = 0;          ///< Requested puts and deletions.
   double events = 0;
   double wait_seconds = 0;  ///< In the queues for writes and long reads. Per second, it is the mean queue length.
   double refusals = 0;      ///< Calls that ended with "too many requests".
@@ -39,7 +39,8 @@ struct Counts {
   double leases = 0;
 
   /// A rough measure of the cost for the member, by which clients are ranked.
-  double weight() const;
+  double weight() const { return traffic_weight() + watchers + leases; }
+  double traffic_weight() const;
 };
 /// All fields of Counts. Their order is part of the protocol.
 inline constexpr std::array kCounters = {
@@ -85,6 +86,7 @@ struct Report {
   double window_seconds = 0;
   /// For how much of that time calls have waited long or were refused, in the I/O thread where it was worst.
   double congested_seconds = 0;
+  bool incomplete = false;  ///< An I/O thread has not answered in time, so its clients are missing.
   std::vector<ClientRow> clients{};
   std::vector<PrefixRow> reads{};     ///< Per second. The bytes are those of the responses.
   std::vector<PrefixRow> writes{};    ///< Per second. The bytes are those of keys and values.
@@ -97,7 +99,7 @@ struct Report {
   /// The sum over all clients.
   Counts total() const;
   /// The client with the most of a counter, such as `&Counts::leases`. Null if no named client has any.
-  const ClientRow* client_with_most(double Counts::*counter) const;
+  const ClientRow* client_with_most(double Counts::* counter) const;
   /// The named client with the most traffic, whatever it holds. It may be null.
   const ClientRow* busiest_client() const;
   /// The heaviest row of `reads`, `writes` and `events`. It may be null.
