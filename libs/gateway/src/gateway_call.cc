@@ -278,8 +278,9 @@ void GatewayCall::end_call(net::Status status) {
   const base::Duration elapsed = thread_.now() - started_at_;
   observer->on_handled(p_.method, status_.code, elapsed, thread_.index());
   if (observer->on_ended) observer->on_ended(*this, status_);
-  if (elapsed > observer->slow_after && p_.method.kind == net::MethodKind::kUnary)
-    observer->on_slow({p_.method, p_.peer, elapsed, request_head_, request_bytes_, sent_bytes_, item_count()});
+  const net::SlowCall summary{p_.method, p_.peer, elapsed, request_head_, request_bytes_, sent_bytes_, item_count()};
+  if (observer->on_summary) observer->on_summary(*this, status_, summary, thread_.index());
+  if (elapsed > observer->slow_after && p_.method.kind == net::MethodKind::kUnary) observer->on_slow(summary);
 }
 
 void GatewayCall::abort(net::Status status) {

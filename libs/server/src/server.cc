@@ -24,6 +24,7 @@
 #include <etcdpp/api/maintenance/health_service.h>
 #include <etcdpp/api/maintenance/maintenance_service.h>
 #include <etcdpp/api/maintenance/repair_service.h>
+#include <etcdpp/api/maintenance/usage_service.h>
 #include <etcdpp/api/watch/watch_service.h>
 #include <etcdpp/archive/names.h>
 #include <etcdpp/base/processors.h>
@@ -200,6 +201,7 @@ class Server::Running {
   std::unique_ptr<AuthService> auth_;
   std::unique_ptr<MaintenanceService> maintenance_;
   std::unique_ptr<ConcurrencyService> concurrency_;
+  std::optional<UsageService> usage_;
   std::unique_ptr<GrpcMetrics> grpc_metrics_;
   std::unique_ptr<MetricsPage> metrics_page_;
   std::optional<Diagnostics> diagnostics_;
@@ -505,6 +507,7 @@ void Server::Running::add_services(std::uint64_t seed) {
   maintenance_->add_methods();
   concurrency_->add_methods();
   health_.add_methods(*gate_);
+  usage_.emplace(logger_, io_, member_->lessors(), *watch_).add_methods(*gate_);
   if (network_) {
     repair_service_.emplace(basics, cluster, *gate_, *hasher_, *network_,
                             [this](std::string evidence) { return repairs_->report({repair::Finding::Kind::kRequested, std::move(evidence)}); });
@@ -520,6 +523,7 @@ void Server::Running::add_services(std::uint64_t seed) {
                     member_->clock(), logger_);
     grpc_metrics_->on_ended = [this](const net::GrpcCall& call, const net::Status& status) { tracer_->record(call, status); };
   }
+  usage_->observe(grpc_, *grpc_metrics_);
   grpc_.set_observer(grpc_metrics_.get());
   metrics_page_ = std::make_unique<MetricsPage>(basics, cluster, storage, *watch_, *grpc_metrics_, client_versions_, network_.get(), tls_, audit_log_.get());
   diagnostics_.emplace(*member_, *watch_);

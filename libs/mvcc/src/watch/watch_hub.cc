@@ -202,6 +202,11 @@ void WatchHub::lag_all_synced() {
   }
 }
 
+std::size_t WatchHub::visit_watchers(const Stream& stream, const std::function<void(const KeyRange&)>& visit) {
+  for (const auto& [id, watcher] : stream.watchers) visit(watcher.range());
+  return stream.watchers.size();
+}
+
 void WatchHub::on_room(Stream& stream) {
   while (Watcher* watcher = stream.parked.first()) {
     stream.parked.erase(*watcher);

@@ -338,9 +338,10 @@ void Http2Call::end_call(StatusCode code, std::string_view message) {
     const base::Duration elapsed = thread_.io().now() - started_at_;
     observer->on_handled(*method_, code, elapsed, thread_.io().index());
     if (observer->on_ended) observer->on_ended(*this, status_);
-    if (elapsed > observer->slow_after && method_->kind == MethodKind::kUnary)
-      observer->on_slow({*method_, peer_, elapsed, std::string_view(request_head_.data(), std::min<std::size_t>(request_bytes_, request_head_.size())),
-                         request_bytes_, sent_bytes_, item_count()});
+    const SlowCall summary{*method_, peer_, elapsed, std::string_view(request_head_.data(), std::min<std::size_t>(request_bytes_, request_head_.size())),
+                         request_bytes_, sent_bytes_, item_count()};
+    if (observer->on_summary) observer->on_summary(*this, status_, summary, thread_.io().index());
+    if (elapsed > observer->slow_after && method_->kind == MethodKind::kUnary) observer->on_slow(summary);
   }
   if (!attached_) return;
   if (out_.empty()) {

@@ -8,6 +8,7 @@
 #include <cerrno>
 
 #include <etcdpp/base/assert.h>
+#include <etcdpp/net/connection_events.h>
 
 #include "http1/http1_session.h"
 #include "http2/http2_session.h"
@@ -49,6 +50,7 @@ Connection::Connection(std::shared_ptr<ListenerCore> core, ThreadState& thread, 
   interest_ = EPOLLIN;
   thread_.io().add_fd(stream_->fd(), interest_, *this);
   thread_.adopt(*this);
+  thread_.io().local<ConnectionEvents>().on_opened(connection_id());
   check_at(opened_at_ + core_->limits.preface_timeout);
   if (core_->protocols.relay != nullptr) session_ = std::make_unique<RelaySession>(*this, thread_, *core_->protocols.relay);
   update_interest();
@@ -359,6 +361,7 @@ void Connection::close(CancelReason reason) {
   cancel();
   thread_.io().remove_fd(stream_->fd());
   thread_.forget(*this, dirty_);
+  thread_.io().local<ConnectionEvents>().on_closed(connection_id());
   thread_.io().retire(std::unique_ptr<FdHandler>(this));
   core_->connection_closed();
 }

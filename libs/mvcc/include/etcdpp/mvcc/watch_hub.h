@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -155,6 +156,8 @@ class WatchHub {
   std::optional<base::Instant> next_progress() const;
 
   std::size_t watchers() const { return watcher_count_; }
+  /// Calls `visit` with the range of each watcher of the stream, and returns their number.
+  static std::size_t visit_watchers(const Stream& stream, const std::function<void(const KeyRange&)>& visit);
   std::size_t streams() const { return streams_.size(); }
   /// The number of watchers that are not synced. etcd calls them slow watchers.
   std::size_t lagging() const { return watcher_count_ - synced_.size(); }

@@ -64,6 +64,8 @@ class GrpcObserver {
 
   /// If this is set, it gets each call with its status, after on_handled(). Set it before a listener starts.
   std::function<void(const GrpcCall&, const Status&)> on_ended;
+  /// The same, with all that on_slow() would get, however quick the call was.
+  std::function<void(const GrpcCall&, const Status&, const SlowCall&, unsigned io_thread)> on_summary;
   /// The server ends a bidirectional stream, because it could not receive a message of it, or could not send one.
   enum class Direction { kReceive, kSend };
   virtual void on_stream_failed(const GrpcMethod& /*method*/, Direction /*direction*/) {}

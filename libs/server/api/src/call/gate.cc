@@ -8,6 +8,7 @@
 #include <etcdpp/state/errc.h>
 
 #include "local_call.h"
+#include "thread_usage.h"
 
 namespace etcdpp::server {
 
@@ -45,7 +46,7 @@ void Gate::serve_stream(Method method, net::StreamFactory factory) {
                 "a bidirectional stream judges each of its messages itself");
   server_.bidi_stream(std::string(policy.path), [this, factory = std::move(factory)](net::GrpcCall& call) {
     Wait wait = kNoWait;
-    resolve_now(call, &wait);
+    ThreadUsage::note_caller(call, resolve_now(call, &wait));
     if (wait != kNoWait) {
       call.pause_receiving(true);
       await(wait, call, [call = call.ref()](const base::Result<>& ready) {
@@ -89,6 +90,9 @@ void Gate::enter(const Route& route, net::CallRef call, std::string_view message
 
 void Gate::pass(const Route& route, net::CallRef call, const Caller& caller, std::string_view message,
                 const base::Result<>& verdict) const {
+  // Locks and elections go on in local calls, which would name the connection without its user agent.
+  if (route.policy.path.starts_with("/v3")) ThreadUsage::of(*call).account_of(*call);
+  ThreadUsage::note_caller(*call, caller);
   if (witness_) {
     const bool local = dynamic_cast<const LocalCall*>(&*call) != nullptr;
     call = witness_->on_call(std::move(call), route.policy, caller, message, local);

@@ -7,6 +7,7 @@
 #include <etcdpp/base/utf8.h>
 
 #include "local_call.h"
+#include "thread_usage.h"
 
 namespace etcdpp::server {
 
@@ -21,7 +22,9 @@ std::string_view Gate::without_scheme(std::string_view token) {
 }
 
 Caller Gate::caller_of(const net::GrpcCall& call) const {
-  return resolve_now(call, nullptr);
+  Caller caller = resolve_now(call, nullptr);
+  ThreadUsage::note_caller(call, caller);
+  return caller;
 }
 
 Caller Gate::resolve_now(const net::GrpcCall& call, Wait* wait) const {

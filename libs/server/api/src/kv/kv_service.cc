@@ -15,6 +15,7 @@
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/failure.h>
 
+#include "call/thread_usage.h"
 #include "compare_ahead.h"
 #include "long_reply.h"
 #include "range_stream.h"
@@ -108,6 +109,7 @@ void KvService::put(net::CallRef call, const Caller& caller, std::string_view me
   etcdserverpb::PutRequest request;
   if (!parse_request(request, message, *call)) return;
   if (const auto checked = check_put_request(request); !checked) return refuse(*call, checked.error());
+  ThreadUsage::of(*call).count_write(*call, request);
   const std::uint64_t cost = quota_cost(request);
   const bool full = !shared_.storage.quota().available(shared_.storage.sizes().quota, cost) || !disks_take_puts(shared_.storage);
   if (full && gate_.expects_to_allow(caller, request) && !has_space(call, shared_.storage, cost)) return;
@@ -118,6 +120,7 @@ void KvService::delete_range(net::CallRef call, const Caller& caller, std::strin
   etcdserverpb::DeleteRangeRequest request;
   if (!parse_request(request, message, *call)) return;
   if (const auto checked = check_delete_range_request(request); !checked) return refuse(*call, checked.error());
+  ThreadUsage::of(*call).count_write(*call, request);
   if (request.prev_kv() && gate_.expects_to_allow(caller, request) && !answer_fits(*call, request)) return;
   if (cluster_.state().disk.load().refuses_puts && gate_.expects_to_allow(caller, request) && !deletions_fit(*call, request)) return;
   propose_and_read<etcdserverpb::DeleteRangeResponse>(std::move(call), caller, RequestField::kDeleteRange, message);
@@ -137,6 +140,7 @@ void KvService::txn(net::CallRef call, const Caller& caller, std::string_view me
     when_linearizable(std::move(call), [this, caller, request = std::move(request), asked](net::GrpcCall& ready) { answer_txn(ready, caller, request, asked); });
     return;
   }
+  ThreadUsage::of(*call).count_write(*call, request);
   const bool allowed = gate_.expects_to_allow(caller, request);
   if (allowed && (!answer_fits(*call, request) || !has_space(call, shared_.storage, quota_cost(request)))) return;
   if (allowed && cluster_.state().disk.load().refuses_puts && !deletions_fit(*call, request)) return;

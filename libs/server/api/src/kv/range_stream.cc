@@ -102,6 +102,7 @@ base::Result<> RangeStream::send_chunk(const Self& self, mvcc::RangeCursor curso
   }
   const std::int64_t total = sent_ + answer.count;
   sent_ += cursor.rows_left();
+  call_->set_item_count(sent_);
   const bool last = request_.count_only() || !answer.more || (request_.limit() > 0 && sent_ >= request_.limit());
 
   std::string head, tail;

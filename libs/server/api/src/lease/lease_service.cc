@@ -12,6 +12,7 @@
 #include <etcdpp/state/errc.h>
 
 #include "call/leader_watch.h"
+#include "call/thread_usage.h"
 
 namespace etcdpp::server {
 
@@ -42,6 +43,7 @@ class KeepAliveStream final : public net::GrpcStream {
     net::GrpcCall& call = *shared_->call;
     etcdserverpb::LeaseKeepAliveRequest request;
     if (!parse_request(request, message, call)) return;
+    ThreadUsage::of(call).count_stream_request(call, message.size());
     shared_->waiting.push_back(request.id());
     begin_waiting(service_, shared_);
     if (shared_->waiting.size() >= kMaxWaitingRenewals && !std::exchange(shared_->paused, true)) call.pause_receiving(true);
@@ -118,7 +120,11 @@ class KeepAliveStream final : public net::GrpcStream {
       *response.mutable_header() = service.header(renewal.revision);
       response.set_id(renewal.id);
       response.set_ttl(*ttl);
-      call.send_message(response.SerializeAsString());
+      std::string bytes = response.SerializeAsString();
+      ThreadUsage& counted = ThreadUsage::of(call);
+      counted.count_stream_response(call, bytes.size());
+      if (*ttl > 0) counted.note_lease(call, renewal.id);
+      call.send_message(std::move(bytes));
       if (!shared->call) return;
     }
     begin_waiting(service, shared);
@@ -147,7 +153,13 @@ void LeaseService::grant(net::CallRef call, const Caller& caller, std::string_vi
   if (!parse_request(request, message, *call)) return;
   if (!has_space(call, storage_, quota_cost(request))) return;
   while (request.id() == 0) request.set_id(static_cast<std::int64_t>(cluster_.proposer().next_id() & 0x7fff'ffff'ffff'ffffULL));
-  propose<etcdserverpb::LeaseGrantResponse>(std::move(call), caller, RequestField::kLeaseGrant, request.SerializeAsString());
+  propose_then(std::move(call), caller, RequestField::kLeaseGrant, request.SerializeAsString(), [this](net::GrpcCall& answered, base::Result<ResponseMessage> applied) {
+    if (!applied) return refuse(answered, applied.error());
+    auto& response = static_cast<etcdserverpb::LeaseGrantResponse&>(**applied);
+    ThreadUsage::of(answered).note_lease(answered, response.id());
+    complete(*response.mutable_header());
+    reply(answered, response);
+  });
 }
 
 void LeaseService::revoke(net::CallRef call, const Caller& caller, std::string_view message) {

@@ -1,12 +1,13 @@
 #include <etcdpp/api/watch/watch_service.h>
 
 #include <algorithm>
-#include <unordered_set>
+#include <unordered_map>
 #include <utility>
 
 #include <etcdpp/base/failpoint.h>
 
 #include "call/leader_watch.h"
+#include "call/thread_usage.h"
 #include "watch_response.h"
 
 namespace etcdpp::server {
@@ -46,14 +47,25 @@ class WatchService::ThreadStreams final : private net::Timer {
   void await_progress() {
     if (const auto due = hub().next_progress()) wake_by(*due);
   }
-  void opened(net::GrpcCall& call) { calls_.insert(&call); }
+  void count_watchers() {
+    static constexpr std::string_view kNoEnd("\0", 1);
+    ThreadUsage& counted = thread_.local<ThreadUsage>();
+    for (const auto& [call, stream] : calls_) {
+      const usage::Ledger::Account& account = counted.account_of(*call);
+      const std::size_t watchers = mvcc::WatchHub::visit_watchers(*stream, [&](const mvcc::KeyRange& range) {
+        counted.ledger().count_watched_range(account, range.begin(), range.is_single() || range.has_end() ? range.end() : kNoEnd, hub().watchers());
+      });
+      counted.ledger().count_watchers(account, watchers);
+    }
+  }
+  void opened(net::GrpcCall& call, const mvcc::WatchHub::Stream& stream) { calls_.emplace(&call, &stream); }
   void closed(net::GrpcCall& call) { calls_.erase(&call); }
   /// Threads: any.
   void end_all(net::Status status) {
     thread_.post([this, status = std::move(status)] {
       // A call that ends leaves the set.
       std::vector<net::CallRef> open;
-      for (net::GrpcCall* call : calls_) open.push_back(call->ref());
+      for (const auto& [call, stream] : calls_) open.push_back(call->ref());
       for (const net::CallRef& call : open)
         if (!call->done()) call->abort(status);
     });
@@ -75,7 +87,7 @@ class WatchService::ThreadStreams final : private net::Timer {
   net::IoThread& thread_;
   HubHost host_;
   BlockPool pool_;
-  std::unordered_set<net::GrpcCall*> calls_;
+  std::unordered_map<net::GrpcCall*, const mvcc::WatchHub::Stream*> calls_;
   std::size_t unsent_ = 0;  // of all streams, as of their last responses; without long responses
 };
 
@@ -90,7 +102,7 @@ class WatchStream final : public net::GrpcStream, private mvcc::WatchSink {
       thread_.hub().on_room(*stream_);
       thread_.host().schedule();
     });
-    thread_.opened(call);
+    thread_.opened(call, *stream_);
     thread_.await_progress();
     thread_.host().note_stats();
   }
@@ -105,6 +117,7 @@ class WatchStream final : public net::GrpcStream, private mvcc::WatchSink {
   void on_message(std::string_view message) override {
     etcdserverpb::WatchRequest request;
     if (!parse_request(request, message, call_)) return;
+    usage_.count_stream_request(call_, message.size());
     const base::Instant begin = service_.basics_.clock.now();
     switch (request.request_union_case()) {
       case etcdserverpb::WatchRequest::kCreateRequest: create(request.create_request(), message); break;
@@ -121,7 +134,10 @@ class WatchStream final : public net::GrpcStream, private mvcc::WatchSink {
    public:
     explicit Draft(WatchStream& stream) : stream_(stream), response_(stream.thread_.pool()) {}
     ~Draft() override { stream_.thread_.sweep_soon(); }
-    void add(const mvcc::WatchEvent& event) override { response_.add(event); }
+    void add(const mvcc::WatchEvent& event) override {
+      stream_.usage_.count_events(stream_.call_, std::span(&event, 1));
+      response_.add(event);
+    }
     void send(const mvcc::WatchDelivery& head) override {
       response_.finish(head, stream_.header(head.revision), stream_.fragment_limit(), [this](WatchMessage part) { stream_.send(std::move(part)); });
     }
@@ -178,6 +194,7 @@ class WatchStream final : public net::GrpcStream, private mvcc::WatchSink {
       for (const mvcc::WatchEvent& event : delivery.events) whole.add(event);
       return whole.send(delivery);
     }
+    usage_.count_events(call_, delivery.events);
     if (!delivery.fragment || delivery.events.size() < 2) return send(encode_watch_response(delivery, header(delivery.revision)));
     encode_watch_fragments(delivery, header(delivery.revision), fragment_limit(), [this](WatchMessage response) { send(std::move(response)); });
   }
@@ -196,6 +213,7 @@ class WatchStream final : public net::GrpcStream, private mvcc::WatchSink {
   }
   void send(WatchMessage response) {
     const std::size_t bytes = response.size();
+    usage_.count_stream_response(call_, bytes);
     // A response ends with a whole revision, so it may be longer than the room that it was made for.
     if (bytes > kLeastShare && !long_response_ && bytes > thread_.share(unsent_)) long_response_ = service_.long_responses_.take_up_to(bytes);
     ETCDPP_FAILPOINT("beforeSendWatchResponse");
@@ -220,6 +238,7 @@ class WatchStream final : public net::GrpcStream, private mvcc::WatchSink {
 
   WatchService& service_;
   net::GrpcCall& call_;
+  ThreadUsage& usage_ = ThreadUsage::of(call_);
   WatchService::ThreadStreams& thread_;
   mvcc::WatchHub::Stream* stream_;
   std::size_t unsent_ = 0;           // as the thread's streams know it
@@ -250,6 +269,8 @@ void WatchService::add_methods() {
 void WatchService::end_streams(const base::Error& why) {
   for (const auto& [thread, streams] : threads_) streams->end_all(status_of(why));
 }
+
+void WatchService::count_watchers(net::IoThread& thread) { threads_.at(&thread)->count_watchers(); }
 
 WatchStats WatchService::stats() const {
   WatchStats stats;

@@ -23,6 +23,8 @@ class WatchService : public Service {
   HistoryLoop& history_loop() { return history_loop_; }
   /// Threads: any.
   WatchStats stats() const;
+  /// Enters the watchers of an I/O thread into its usage::Ledger. Threads: that one.
+  void count_watchers(net::IoThread& thread);
   /// Ends all streams with this error, so that their clients go on at another member. Threads: any.
   void end_streams(const base::Error& why);
 
