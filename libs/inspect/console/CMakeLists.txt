@@ -24,7 +24,7 @@ endif()
 # Each module comes after those that it imports.
 set(modules
   dom.js format.js address.js api.js widgets.js
-  plot.js cluster_view.js files_view.js
+  plot.js cluster_view.js clients_view.js files_view.js
   timeline.js lines.js difference.js key_panel.js keys_view.js
   treemap.js space_view.js
   log_map.js frame_panel.js log_view.js

@@ -7,6 +7,7 @@
 #include "reports/runbook.h"
 #include "text/go_text.h"
 #include "text/message_json.h"
+#include "usage_json.h"
 
 namespace etcdpp::ctl {
 namespace {
@@ -234,6 +235,7 @@ class JsonPrinter final : public Printer {
                     .raw("revisionsPerSecond", decimal(reading.revisions))
                     .raw("members", members)
                     .raw("slowestRequests", slowest)
+                    .raw("usage", reading.clients ? usage_json(*reading.clients) : "null")
                     .raw("prefixes", prefixes)
                     .raw("notes", array(reading.notes, json_quote))
                     .str());

@@ -57,12 +57,7 @@ std::int64_t newest_revision(const ClusterReport& cluster) {
   return revision;
 }
 
-/// A rate for people.
-std::string rate_text(double number) { return with_decimals(number, number > 0 && number < 10 ? 1 : 0); }
-
 std::string time_text(double seconds) { return with_decimals(seconds * 1000, 1) + " ms"; }
-
-std::string bytes_text(double bytes) { return base::human_bytes(static_cast<std::uint64_t>(std::max(0.0, bytes))); }
 
 std::vector<std::string> row_of(const TopMember& member) {
   std::vector<std::string> row{base::printable(member.name), member.role};
@@ -76,6 +71,10 @@ std::vector<std::string> row_of(const TopMember& member) {
 
 }  // namespace
 
+std::string rate_text(double number) { return with_decimals(number, number > 0 && number < 10 ? 1 : 0); }
+
+std::string bytes_text(double bytes) { return base::human_bytes(static_cast<std::uint64_t>(std::max(0.0, bytes))); }
+
 std::string decimal(double number) {
   if (!std::isfinite(number)) return "0";
   std::string text = with_decimals(number, 3);
@@ -88,7 +87,9 @@ TopReading compare_samples(const TopSample& before, const TopSample& now) {
   TopReading reading{.cluster_id = now.cluster.cluster_id,
                      .revision = newest_revision(now.cluster),
                      .seconds = std::chrono::duration<double>(now.when - before.when).count(),
-                     .notes = now.notes};
+                     .notes = now.notes,
+                     .clients = now.clients,
+                     .watched = now.watched};
   if (reading.seconds > 0 && newest_revision(before.cluster) > 0) reading.revisions = std::max(0.0, static_cast<double>(reading.revision - newest_revision(before.cluster)) / reading.seconds);
   std::uint64_t newest = 0;
   for (const MemberAnswer& answer : now.cluster.members)
@@ -113,10 +114,14 @@ TopReading compare_samples(const TopSample& before, const TopSample& now) {
   if (!now.writes.error.empty()) reading.notes.push_back("the prefixes are not counted any more: " + now.writes.error);
   for (const auto& [prefix, heat] : now.writes.prefixes)
     if (reading.seconds > 0) reading.prefixes.push_back({prefix, static_cast<double>(heat.writes) / reading.seconds, static_cast<double>(heat.bytes) / reading.seconds});
+  if (now.clients && !now.watched) {
+    for (const usage::PrefixRow& row : now.clients->writes) reading.prefixes.push_back({row.prefix, row.traffic.count, row.traffic.bytes});
+    std::ranges::stable_sort(reading.prefixes, std::greater{}, &TopPrefix::writes);
+  }
   return reading;
 }
 
-std::string top_text(const TopReading& reading) {
+std::string top_text(const TopReading& reading, std::size_t max_rows) {
   std::string text = "Cluster " + hex(reading.cluster_id) + ", revision " + std::to_string(reading.revision) + ", " + rate_text(reading.revisions) + " new revisions per second\n\n";
   if (reading.cluster_id == 0) text.clear();
   std::vector<std::vector<std::string>> rows;
@@ -125,15 +130,18 @@ std::string top_text(const TopReading& reading) {
   if (!reading.slowest.empty()) {
     rows.clear();
     for (const TopRequest& request : reading.slowest) rows.push_back({base::printable(request.kind), base::printable(request.member), time_text(request.mean_seconds), rate_text(request.rate)});
+    rows.resize(std::min(rows.size(), max_rows));
     text += "\n" + text_columns({"SLOWEST REQUESTS", "AT", "MEAN TIME", "REQUESTS/S"}, rows);
   }
-  if (!reading.prefixes.empty()) {
+  if (reading.watched && !reading.prefixes.empty()) {
     rows.clear();
     for (const TopPrefix& prefix : reading.prefixes) rows.push_back({rate_text(prefix.writes), bytes_text(prefix.bytes), prefix.prefix.empty() ? "(keys without a prefix)" : base::printable(prefix.prefix)});
+    rows.resize(std::min(rows.size(), max_rows));
     text += "\n" + text_columns({"WRITES/S", "BYTES/S", "PREFIX"}, rows);
   }
   if (!reading.notes.empty()) text += "\n";
   for (const std::string& note : reading.notes) text += base::printable(note) + "\n";
+  if (reading.clients) text += usage_text(*reading.clients, max_rows);
   return text;
 }
 

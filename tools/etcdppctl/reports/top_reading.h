@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <optional>
 #include <string>
@@ -10,6 +11,7 @@
 #include "cluster_report.h"
 #include "probes/member_load.h"
 #include "probes/write_count.h"
+#include "top_usage.h"
 
 namespace etcdpp::ctl {
 
@@ -20,6 +22,8 @@ struct TopSample {
   std::map<std::uint64_t, MemberLoad> loads{};  ///< by the id of the member
   WriteCount::Counted writes{};                 ///< since the sample before
   std::vector<std::string> notes{};             ///< what could not be read, in whole sentences
+  std::optional<TopUsage> clients{};            ///< empty if no member has told its clients
+  bool watched = true;                          ///< otherwise `clients` has the written prefixes, not `writes`
 };
 
 /// A line of `top` about a member.
@@ -58,13 +62,20 @@ struct TopReading {
   std::vector<TopRequest> slowest{};  ///< the slowest comes first
   std::vector<TopPrefix> prefixes{};
   std::vector<std::string> notes{};
+  std::optional<TopUsage> clients{};
+  bool watched = true;  ///< otherwise `prefixes` repeats the writes of `clients`
 };
 
 /// This is pure: the same samples give the same reading.
 TopReading compare_samples(const TopSample& before, const TopSample& now);
 
-/// The reading as lines for people, without characters that control a terminal.
-std::string top_text(const TopReading& reading);
+/// The reading as lines for people, without characters that control a terminal. The tables of requests, clients and prefixes
+/// have at most `max_rows`.
+std::string top_text(const TopReading& reading, std::size_t max_rows = std::numeric_limits<std::size_t>::max());
+
+/// A rate and a size for people.
+std::string rate_text(double number);
+std::string bytes_text(double bytes);
 
 /// A number in JSON, with at most three decimals.
 std::string decimal(double number);

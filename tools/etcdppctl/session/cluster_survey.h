@@ -30,6 +30,8 @@ class ClusterSurvey {
   Outcome<ClusterReport> examine(client::CallOptions how) { return examine(how, how.timeout); }
   /// Without a `keys_limit`, it does not measure the keys, ask about clients, or wait for pending writes.
   Outcome<ClusterReport> examine(client::CallOptions how, std::optional<std::chrono::milliseconds> keys_limit);
+  /// The client through which a member of the last report has told its status.
+  client::Client& client_of(const MemberAnswer& answer) { return *lines_.at(answer.url).client; }
 
  private:
   /// The connection to one address, and its last answer.

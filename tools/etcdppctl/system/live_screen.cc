@@ -5,6 +5,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -61,6 +62,12 @@ void set_handler(int signal, void (*handler)(int)) {
   ::sigaction(signal, &action, nullptr);
 }
 
+winsize terminal_size() {
+  winsize window{};
+  const bool known = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_row > 0 && window.ws_col > 0;
+  return known ? window : winsize{24, 80, 0, 0};
+}
+
 }  // namespace
 
 bool LiveScreen::possible() {
@@ -97,10 +104,11 @@ LiveScreen::~LiveScreen() {
   set_handler(SIGWINCH, SIG_DFL);
 }
 
+bool LiveScreen::fits(const std::string& text) { return std::ranges::count(text, '\n') <= terminal_size().ws_row; }
+
 void LiveScreen::show(const std::string& text) {
-  winsize window{};
-  const bool known = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_row > 0 && window.ws_col > 0;
-  const std::size_t height = known ? window.ws_row : 24, width = known ? window.ws_col : 80;
+  const winsize window = terminal_size();
+  const std::size_t height = window.ws_row, width = window.ws_col;
   std::string out = "\x1b[H";
   std::string_view rest = text;
   for (std::size_t line = 0; line < height && !rest.empty(); ++line) {

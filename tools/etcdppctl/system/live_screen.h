@@ -22,6 +22,8 @@ class LiveScreen {
 
   /// Shows as much of the text as the terminal has room for. The text must be printable ASCII in lines.
   void show(const std::string& text);
+  /// Whether the terminal has room for all lines of the text.
+  static bool fits(const std::string& text);
   /// Waits for a key. Returns 0 if none came in this time, or earlier after a signal. If there is nobody who could press keys, it waits only.
   char key(std::chrono::milliseconds time);
   /// The signal that asks the process to end, or 0.

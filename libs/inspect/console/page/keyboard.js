@@ -37,7 +37,7 @@ export function listenToKeyboard() {
     if (event.key && !event.ctrlKey && !event.metaKey && !event.altKey && obey(event)) event.preventDefault();
   });
   const meanings = {
-    "1 – 4": "views",
+    "1 – 5": "views",
     "/": "search",
     "j k": "rows",
     Enter: "open",

@@ -1,6 +1,7 @@
 // The frame of the page. It shows the view that the address names.
 import { here, link } from "./address.js";
 import { ask, isReport } from "./api.js";
+import { clientsView } from "./clients_view.js";
 import { clusterView } from "./cluster_view.js";
 import { button, fill, h } from "./dom.js";
 import { filesView } from "./files_view.js";
@@ -62,6 +63,7 @@ function start(about) {
     ["Space", spaceView],
     ["Log", logView],
   ];
+  if (about.live) all.push(["Clients", clientsView]);
   const views = all
     .map(([title, view], position) => {
       const name = title.toLowerCase();

@@ -92,6 +92,22 @@ interface Reading {
   members: MemberReading[];
   slowestRequests: { kind: string; member: string; meanMilliseconds: number; requestsPerSecond: number }[];
   notes: string[];
+  /** Only the last reading has it, and only if a member has told its clients. */
+  usage: Usage | null;
+}
+interface Usage extends Record<"reads" | "writes" | "events" | "watchers", PrefixUsage[]> {
+  seconds: number;
+  clients: ClientUsage[];
+  holders: ClientUsage[];
+}
+type ClientName = Record<"address" | "user" | "agent" | "member", string>;
+type ClientRate = `${"calls" | "bytesIn" | "bytesOut" | "keysRead" | "writes" | "events" | "refused"}PerSecond`;
+type ClientCounter = ClientRate | "waiting" | "watchers" | "leases";
+type ClientUsage = ClientName & Record<ClientCounter, number>;
+type Traffic = Partial<Record<"perSecond" | "bytesPerSecond" | "watchers", number>>;
+interface PrefixUsage extends Traffic {
+  prefix: string;
+  clients: (ClientName & Traffic)[];
 }
 interface MemberReading {
   id: string;

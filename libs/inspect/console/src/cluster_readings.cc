@@ -34,6 +34,8 @@ void ClusterReadings::keep_reading() {
     if (base::Result<Reading>& reading = reader_->result()) {
       status_.emplace(std::move(reading->status));
       reading->top["afterPause"] = std::exchange(paused_, false) && !readings_.empty();
+      // The plots need the older readings, but not their clients.
+      for (Json& older : readings_) older["usage"] = older["prefixes"] = nullptr;
       readings_.push_back(std::move(reading->top));
       if (readings_.size() > kMaxReadings) readings_.pop_front();
     } else {

@@ -29,6 +29,13 @@ Outcome<> print_one_reading(Session& session, Sampler& sampler, milliseconds int
   return {};
 }
 
+/// Shortens the tables until the terminal has room for all of them.
+std::string fitted_text(const TopReading& reading, const std::string& footer) {
+  std::string text = top_text(reading);
+  for (std::size_t rows = 64; rows > 0 && !LiveScreen::fits(text + footer); rows -= 1 + rows / 16) text = top_text(reading, rows);
+  return text;
+}
+
 /// Shows readings until somebody presses q or a signal comes, and returns that signal or 0.
 int watch_live(Sampler& sampler, milliseconds interval) {
   std::future<Outcome<TopSample>> next;  // this waits for the last answers when the screen is gone
@@ -43,7 +50,7 @@ int watch_live(Sampler& sampler, milliseconds interval) {
       auto sample = next.get();
       due = std::chrono::steady_clock::now() + interval;
       if (sample) {
-        if (before || sample->cluster.members.empty()) text = top_text(compare_samples(before.value_or(*sample), *sample));
+        if (before || sample->cluster.members.empty()) text = fitted_text(compare_samples(before.value_or(*sample), *sample), footer);
         before = std::move(*sample);
       } else {
         text = base::printable(sample.error().message) + "\n\nThis view tries again every " + std::to_string(interval.count()) + " ms.\n";
@@ -66,8 +73,11 @@ Outcome<> run_top(Session& session) {
   const auto interval = std::chrono::duration_cast<milliseconds>(flags.duration("interval"));
   if (interval < kShortestInterval || interval > std::chrono::hours(1)) return fail(kBadArgs, "--interval must be between 200ms and 1h");
   if (flags.integer("prefixes") < 0 || flags.integer("prefixes") > 1000) return fail(kBadArgs, "--prefixes must be between 0 and 1000");
+  if (flags.integer("clients") < 0 || flags.integer("clients") > 1000) return fail(kBadArgs, "--clients must be between 0 and 1000");
   const bool live = !flags.boolean("once") && format == "simple" && LiveScreen::possible();
-  Sampler sampler(session, static_cast<std::size_t>(flags.integer("prefixes")));
+  Sampler sampler(session, {.clients = static_cast<std::size_t>(flags.integer("clients")),
+                            .prefixes = static_cast<std::size_t>(flags.integer("prefixes")),
+                            .may_watch = true});
   if (!live) return print_one_reading(session, sampler, interval);
   if (const int signal = watch_live(sampler, interval); signal != 0) std::raise(signal);
   return {};
@@ -79,21 +89,27 @@ Command top_command() {
   using enum FlagKind;
   return {.name = "top",
           .group = "Cluster maintenance commands",
-          .summary = "Shows what the members are doing now, and which prefixes are written most",
-          .details = "Shows what the members are doing now, and which prefixes are written most. q quits. In a pipe, with --once and with\n"
+          .summary = "Shows what the members are doing now, and for which clients and prefixes",
+          .details = "Shows what the members are doing now, and for which clients and prefixes. q quits. In a pipe, with --once and with\n"
                      "-w json, it shows one reading, after one interval, and ends.\n\n"
                      "BEHIND    entries of the log that the member has not applied yet\n"
                      "FAILED/S  requests that failed because of the server\n"
                      "SLOW/S    reads and writes that took longer than 128 ms (members of 3.7 or newer)\n"
-                     "LOG SYNC  mean time in which the disk has stored new entries\n\n"
+                     "LOG SYNC  mean time in which the disk has stored new entries\n"
+                     "CLIENT    a connection; without a port, the closed and the light connections of a host\n"
+                     "KEYS/S    keys that the client's range requests have returned\n"
+                     "WAITING   mean number of the client's requests that wait for their turn\n"
+                     "HOLDER    a client that has watchers, or that has last granted or renewed leases\n\n"
                      "SLOWEST REQUESTS are the five kinds of requests with the longest mean time in the last interval.\n\n"
-                     "What it costs: in each interval, each member returns its status, its member list and its metrics (about 300 kB).\n"
-                     "One member also sends every key and value that is written, for the prefixes; --prefixes 0 leaves that out. Nothing is\n"
-                     "written.",
-          .examples = "$ etcdppctl top\n$ etcdppctl top --interval 10s --prefixes 0\n$ etcdppctl top -w json | jq '.members[] | {name, behind}'",
+                     "What it costs: in each interval, each member returns its status, its member list, its metrics (about 300 kB) and its\n"
+                     "clients. Nothing is written. With authentication on, only root sees clients, and etcd does not report them. In those\n"
+                     "cases, one member sends every key and value that is written, for the prefixes; --prefixes 0 leaves that out.",
+          .examples = "$ etcdppctl top\n$ etcdppctl top --interval 10s --prefixes 0\n$ etcdppctl top -w json | jq '.members[] | {name, behind}'\n"
+                      "$ etcdppctl top -w json | jq '.usage.clients[0]'",
           .flags = {{"once", 0, kBool, "false", "show one reading and end"},
                     {"interval", 0, kDuration, "2s", "time between two readings"},
-                    {"prefixes", 0, kInt, "10", "show so many prefixes; 0 does not watch the keys"}},
+                    {"clients", 0, kInt, "10", "show so many clients in each table"},
+                    {"prefixes", 0, kInt, "10", "show so many prefixes in each table; 0 does not watch the keys"}},
           .run = run_top,
           .children = {},
           .group_flags = {},

@@ -19,6 +19,7 @@ namespace etcdpp::ctl {
 namespace {
 
 const client::CallOptions kDuringClick{.timeout = std::chrono::seconds(2)};
+constexpr Sampler::Options kConsoleSampling{.clients = 20, .prefixes = 10, .window = std::chrono::seconds(10)};
 
 base::Error page_error(std::string message) {
   return {std::error_code(), std::move(message)};
@@ -43,7 +44,7 @@ std::string first_key_with(base::BytesView prefix) {
 class SessionCluster final : public console::LiveCluster {
  public:
   SessionCluster(Session& session, client::Client& client)
-      : client_(client), how_(session.short_call()), sampler_(session, 0), survey_(session) {}
+      : client_(client), how_(session.short_call()), sampler_(session, kConsoleSampling), survey_(session) {}
 
   base::Result<Reading> read() override {
     auto now = sampler_.take();
