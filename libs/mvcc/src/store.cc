@@ -34,7 +34,10 @@ base::Result<> Store::compact(std::int64_t revision, std::uint64_t entry_index) 
 }
 
 bool Store::step_compaction(std::size_t budget) {
-  return compaction_.index_step(backend_.committed_index(), budget);
+  if (compaction_.index_step(backend_.committed_index(), budget)) return true;
+  // A reader may have held back garbage at the last publish(), and an idle store does not publish again.
+  views_.reclaim();
+  return index_->repack(budget);
 }
 
 base::Result<RangeReader> Store::reader_at(std::int64_t revision) const {

@@ -1,5 +1,6 @@
 #include <etcdpp/mvcc/tree_index.h>
 
+#include <bit>
 #include <cstring>
 #include <optional>
 
@@ -44,9 +45,11 @@ KeyIndex* TreeIndex::compacted(KeyIndex* entry, Compaction& pass) {
   if (left == 1) {
     own->one = list->records[cut.first];
   } else {
-    auto* kept = static_cast<RevisionList*>(memory_->allocate(RevisionList::bytes(left)));
+    // Lists grow through the same capacities, so each can reuse the memory of others.
+    const std::uint32_t capacity = std::bit_ceil(left);
+    auto* kept = static_cast<RevisionList*>(memory_->allocate(RevisionList::bytes(capacity)));
     kept->made_in = batch_;
-    kept->capacity = left;
+    kept->capacity = capacity;
     std::memcpy(static_cast<void*>(kept->records), list->records + cut.first, left * sizeof(RevisionRecord));
     own->many = {kept, generation > cut.first ? generation - cut.first : 0};
   }
@@ -62,6 +65,7 @@ IndexNode* TreeIndex::compact_leaf(IndexNode* node, Compaction& pass, bool bound
   pass.resume.push_back('\0');
   pass.budget -= std::min<std::size_t>(pass.budget, visited);
 
+  for (unsigned i = at; i < node->count; ++i) __builtin_prefetch(node->keys[i]);
   while (at < node->count && node->keys[at]->cut(pass.revision).first == 0) ++at;
   if (at == node->count) return node;
   changed = true;
@@ -105,7 +109,7 @@ IndexNode* TreeIndex::compact_node(IndexNode* node, Compaction& pass, bool bound
       continue;
     }
     IndexNode* before = left > 0 ? children[left - 1] : nullptr;
-    if (before && i <= behind && before->count + child->count <= IndexNode::kFanout / 2) {
+    if (before && i <= behind && before->count + child->count <= IndexNode::kFanout * 3 / 4) {
       before = writable(before);
       children[left - 1] = before;
       before->append_from(*child, 0);

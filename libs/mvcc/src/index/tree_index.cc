@@ -31,7 +31,9 @@ TreeIndex::TreeIndex(TreeIndex&& other) noexcept
       root_(std::exchange(other.root_, nullptr)),
       batch_(other.batch_),
       garbage_(std::move(other.garbage_)),
-      postponed_(std::move(other.postponed_)) {}
+      postponed_(std::move(other.postponed_)),
+      repack_from_(std::move(other.repack_from_)),
+      memory_lent_(other.memory_lent_) {}
 
 TreeIndex& TreeIndex::operator=(TreeIndex&& other) noexcept {
   std::swap(memory_, other.memory_);
@@ -39,11 +41,13 @@ TreeIndex& TreeIndex::operator=(TreeIndex&& other) noexcept {
   std::swap(batch_, other.batch_);
   std::swap(garbage_, other.garbage_);
   std::swap(postponed_, other.postponed_);
+  std::swap(repack_from_, other.repack_from_);
+  std::swap(memory_lent_, other.memory_lent_);
   return *this;
 }
 
 TreeIndex::~TreeIndex() {
-  if (!root_) return;
+  if (!root_ || !memory_->abandon_slabs()) return;
   reclaim(std::move(garbage_));
   release(postponed_, postponed_.pieces_.size());
   free_tree(root_);
@@ -266,7 +270,8 @@ bool TreeIndex::tombstone(Slot& slot, Revision revision, std::uint32_t row_bytes
 }
 
 // The path has been opened. A full node is split in halves. But if the new key comes after its last one, the node stays
-// full, so that keys which arrive in order fill their nodes.
+// almost full, so that keys which arrive in order fill their nodes. Its last key moves along. Otherwise, each of a
+// descending series of keys would again come after the last one, and get a node of its own.
 void TreeIndex::insert(Slot& slot, KeyIndex* entry) {
   const Summary added = Summary::of(*entry);
   KeyIndex* key = entry;
@@ -293,11 +298,11 @@ void TreeIndex::insert(Slot& slot, KeyIndex* entry) {
                    : static_cast<IndexNode*>(new (memory_->allocate(sizeof(InnerNode))) InnerNode);
       right->made_in = batch_;
       right->level = node->level;
-      const unsigned middle = position == node->count ? position : IndexNode::kFanout / 2;
+      const unsigned middle = position == node->count ? position - 1 : IndexNode::kFanout / 2;
       right->append_from(*node, middle);
       node->count = static_cast<std::uint16_t>(middle);
       node->refresh_heads();
-      if (position >= node->count && (position > node->count || right->count == 0)) {
+      if (position > node->count) {
         position -= node->count;
         target = right;
       }

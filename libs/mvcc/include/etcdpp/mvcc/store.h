@@ -77,8 +77,8 @@ class Store {
   /// compact() asks `needed` whether to compute the hash of the compaction. That takes a pass over all rows, while a
   /// compaction without a hash reads only those that it deletes. By default, each one computes it.
   void hash_compactions_if(std::function<bool()> needed) { hash_needed_ = std::move(needed); }
-  /// Does a slice of a compaction's work on the index, if one is due. If it returns true, call publish(), and call it
-  /// again when there is nothing more urgent.
+  /// Does a slice of a compaction's work on the index, or of TreeIndex::repack(), if one is due. If it returns true, call
+  /// publish(), and call it again when there is nothing more urgent.
   bool step_compaction(std::size_t budget = 2'000);
 
   /// A reader of the applied state, including unpublished entries and an open transaction. It is valid until the next
@@ -99,6 +99,8 @@ class Store {
   Compaction& compaction() { return compaction_; }
   /// The memory of the index: its nodes and keys.
   std::size_t index_memory_bytes() const { return index_->memory_bytes(); }
+  /// The index itself, for TreeIndex::lend_memory(). Any thread may ask for it, but only the apply loop may use it.
+  std::weak_ptr<TreeIndex> index() { return index_; }
 
   // For programs from the time when a store owned its Views, and restore() published the first one.
   [[deprecated("pass the Views")]] Store(backend::Backend& backend, LeaseAttach* leases, CommitObserver* observer)

@@ -263,6 +263,16 @@ class TreeIndex {
   void reclaim(Garbage garbage);
   static constexpr std::size_t kReclaimedAtOnce = 32'768;
 
+  /// Does a slice of about `budget` keys of the work that returns unused memory to the system. If it returns true,
+  /// publish, reclaim, and call it again. In the end, the index takes at most 4/3 of what it uses, plus 6 MiB.
+  bool repack(std::size_t budget);
+
+  /// Returns the page-aligned regions that hold nearly all of the index, and suspends repack() so that they stay.
+  /// Between two changes, the caller may replace the mapping of a region by a private one with the same contents.
+  std::vector<std::span<char>> lend_memory();
+  /// Ends lend_memory(). repack() then moves the index out of the first `remapped` regions.
+  void take_memory_back(std::size_t remapped);
+
   /// The memory that nodes and keys take from the system.
   std::size_t memory_bytes() const;
 
@@ -275,6 +285,7 @@ class TreeIndex {
   void insert(Slot& slot, KeyIndex* entry);
   void replace(Slot& slot, KeyIndex* entry);
   class Merge;
+  class Repack;
   struct Compaction;
   KeyIndex* compacted(KeyIndex* entry, Compaction& pass);
   IndexNode* compact_node(IndexNode* node, Compaction& pass, bool bounded, bool& changed);
@@ -288,6 +299,8 @@ class TreeIndex {
   std::uint64_t batch_ = 1;
   Garbage garbage_;
   Garbage postponed_;  // no root refers to it any more
+  std::optional<base::Bytes> repack_from_;  // the key at which a running pass of repack() continues
+  bool memory_lent_ = false;
 };
 
 }  // namespace etcdpp::mvcc
