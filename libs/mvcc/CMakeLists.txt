@@ -8,7 +8,7 @@ etcdpp_add_library(mvcc
     src/watch/event_log.cc src/watch/history_reader.cc src/watch/revision_events.cc src/watch/watch_catch_up.cc
     src/watch/watch_draft.cc src/watch/watch_fragments.cc src/watch/watch_hub.cc src/watch/watch_match.cc
     src/watch/watch_progress.cc src/watch/watcher_set.cc src/watch/catch_up_queue.cc
-    src/index/index_repack.cc
+    src/index/index_repack.cc src/watch/key_spans.cc
   DEPS etcdpp::base etcdpp::backend)
 
 etcdpp_add_test(mvcc_test

@@ -53,7 +53,7 @@ void WriteTxn::put(base::BytesView key, base::BytesView value, std::int64_t leas
         {.revision = revision, .tombstone = false, .creates = !before, .key = key, .key_value = {row, size}});
 }
 
-void WriteTxn::tombstone(TreeIndex::Slot& slot, base::BytesView key) {
+void WriteTxn::tombstone(TreeIndex::Slot& slot, base::BytesView key, bool continues_range) {
   const Revision revision{begin_ + 1, changes_};
   const KeyValue kv{.key = key, .value = {}};
   const std::size_t size = encoded_size(kv);
@@ -70,7 +70,8 @@ void WriteTxn::tombstone(TreeIndex::Slot& slot, base::BytesView key) {
     store_.scratch_.clear();
     append_encoded({.key = key, .mod_revision = revision.main, .value = {}}, store_.scratch_);
     store_.observer_->on_change(
-        {.revision = revision, .tombstone = true, .creates = false, .key = key, .key_value = store_.scratch_});
+        {.revision = revision, .tombstone = true, .creates = false, .key = key, .key_value = store_.scratch_,
+         .continues_range = continues_range});
   }
 }
 
@@ -96,13 +97,12 @@ std::int64_t WriteTxn::delete_range(const KeyRange& range) {
     TreeIndex::Slot slot;
     std::size_t begin = 0;
     for (const std::size_t end : ends) {
-      tombstone(slot, base::BytesView(keys).substr(begin, end - begin));
+      tombstone(slot, base::BytesView(keys).substr(begin, end - begin), deleted++ > 0);
       from.assign(keys, begin, end - begin);
       begin = end;
     }
     if (range.is_single()) more = false;
     from.push_back('\0');
-    deleted += static_cast<std::int64_t>(ends.size());
   }
   return deleted;
 }

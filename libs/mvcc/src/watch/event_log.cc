@@ -52,36 +52,43 @@ void EventLog::on_large_deletion(std::size_t keys, std::size_t key_bytes) {
 }
 
 void EventLog::on_change(const Change& change) {
+  if (change.continues_range) building_spans_.extend(change.key);
+  else building_spans_.add(change.key);
   if (!too_large_) building_.add(change.key, change.key_value, change.tombstone, change.creates);
 }
 
 void EventLog::on_end(std::int64_t main) {
   RevisionEvents events = building_.take(main);
-  // The revision is too large to be kept. The log begins anew after it.
-  if (std::exchange(too_large_, false) || !events || events.memory_bytes() > options_.max_bytes) events = building_.take(main);
-  ended_.push_back(std::move(events));
+  if (std::exchange(too_large_, false) || events.memory_bytes() > options_.max_bytes) events = {};
+  constexpr std::size_t kLargeRevisionsPerLog = 64;
+  std::shared_ptr<const KeySpans> spans;
+  if (!events || (events.size() > 1 && events.memory_bytes() > options_.max_bytes / kLargeRevisionsPerLog)) {
+    building_spans_.sort();
+    spans = std::make_shared<const KeySpans>(std::move(building_spans_));
+  }
+  building_spans_.clear();
+  ended_.push_back({main, std::move(events), std::move(spans)});
 }
 
 void EventLog::publish(std::int64_t revision) {
-  // The hashes are computed once for all readers, and without the mutex.
+  // The hashes are computed once for all readers, and without the mutex. For a large revision, waking all is cheaper.
   key_hashes_.clear();
-  bool gap = ended_.empty();
-  for (const RevisionEvents& events : ended_) {
-    gap |= events.size() == 0;
-    for (std::size_t i = 0; i < events.size(); ++i) key_hashes_.push_back(KeyFilter::hash(events[i].key));
+  bool wakes_all = ended_.empty();
+  for (const Ended& ended : ended_) {
+    wakes_all |= ended.spans != nullptr;
+    for (std::size_t i = 0; !wakes_all && i < ended.events.size(); ++i) key_hashes_.push_back(KeyFilter::hash(ended.events[i].key));
   }
   std::lock_guard lock(mutex_);
   const std::int64_t before = head_.load(std::memory_order_relaxed);
-  for (RevisionEvents& events : ended_) {
-    const std::int64_t main = events.revision();
-    if (events.size() == 0 || main != first_ + static_cast<std::int64_t>(revisions_.size())) {
-      revisions_.clear();
-      bytes_ = 0;
-      first_ = events.size() == 0 ? main + 1 : main;
-      if (events.size() == 0) continue;
+  for (Ended& ended : ended_) {
+    if (ended.revision != first_ + static_cast<std::int64_t>(revisions_.size())) restart_at(ended.revision);
+    if (!ended.events) complete_from_ = ended.revision + 1;
+    if (ended.spans) {
+      bytes_ += ended.spans->memory_bytes();
+      spans_.emplace(ended.revision, std::move(ended.spans));
     }
-    bytes_ += events.memory_bytes();
-    revisions_.push_back(std::move(events));
+    bytes_ += ended.events.memory_bytes();
+    revisions_.push_back(std::move(ended.events));
   }
   ended_.clear();
   if (revisions_.empty()) first_ = revision + 1;
@@ -89,7 +96,7 @@ void EventLog::publish(std::int64_t revision) {
   if (revision != before) {
     for (Reader* reader : readers_) {
       if (!reader->active_) continue;
-      if (!gap && reader->taken_ == before && !wanted(*reader)) reader->taken_ = revision;
+      if (!wakes_all && reader->taken_ == before && !wanted(*reader)) reader->taken_ = revision;
       else if (std::exchange(reader->wants_wake_, false)) reader->listener_.on_new_events();
     }
   }
@@ -103,9 +110,7 @@ bool EventLog::wanted(const Reader& reader) const {
 void EventLog::reset(std::int64_t revision) {
   std::lock_guard lock(mutex_);
   ended_.clear();
-  revisions_.clear();
-  bytes_ = 0;
-  first_ = revision + 1;
+  restart_at(revision + 1);
   head_.store(revision, std::memory_order_release);
   ++epoch_;
   for (Reader* reader : readers_) {
@@ -114,25 +119,55 @@ void EventLog::reset(std::int64_t revision) {
   }
 }
 
+void EventLog::restart_at(std::int64_t first) {
+  revisions_.clear();
+  spans_.clear();
+  bytes_ = 0;
+  first_ = complete_from_ = first;
+}
+
 void EventLog::trim() {
   std::int64_t taken = head();
   for (const Reader* reader : readers_) {
     if (reader->active_) taken = std::min(taken, reader->taken_);
   }
-  while (!revisions_.empty() && (bytes_ > options_.max_bytes || (bytes_ > options_.history_bytes && first_ <= taken))) {
+  drop_spans_up_to(taken);
+  while (!revisions_.empty()) {
+    const bool unread = first_ > taken;
+    if (bytes_ <= options_.max_bytes && (unread || (bytes_ <= options_.history_bytes && first_ >= complete_from_))) return;
+    // Losing a revision sends all watchers of a hub to the database. Losing only its events sends those in its spans.
+    if (unread && drop_large_events()) continue;
     bytes_ -= revisions_.front().memory_bytes();
     revisions_.pop_front();
-    ++first_;
+    drop_spans_up_to(first_++);
   }
 }
 
-void EventLog::copy(std::int64_t from, std::int64_t to, std::size_t max_revisions, std::size_t max_bytes, Batch& batch) const {
+bool EventLog::drop_large_events() {
+  for (const auto& [revision, spans] : spans_) {
+    RevisionEvents& events = revisions_[static_cast<std::size_t>(revision - first_)];
+    if (!events) continue;
+    bytes_ -= events.memory_bytes();
+    events = {};
+    complete_from_ = std::max(complete_from_, revision + 1);
+    return true;
+  }
+  return false;
+}
+
+void EventLog::drop_spans_up_to(std::int64_t revision) {
+  for (; !spans_.empty() && spans_.begin()->first <= revision; spans_.erase(spans_.begin())) bytes_ -= spans_.begin()->second->memory_bytes();
+}
+
+void EventLog::copy(std::int64_t first, std::int64_t from, std::int64_t to, std::size_t max_revisions, std::size_t max_bytes,
+                    Batch& batch) const {
   batch.revisions.clear();
+  batch.spans.reset();
   batch.from = from;
-  batch.first = first_;
+  batch.first = first;
   batch.head = head();
   batch.epoch = epoch_;
-  if (from < first_) return;
+  if (from < first) return;
   std::size_t bytes = 0;
   to = std::min(to, batch.head);
   for (auto at = static_cast<std::size_t>(from - first_); at < revisions_.size() && batch.revisions.size() < max_revisions; ++at) {
@@ -144,14 +179,23 @@ void EventLog::copy(std::int64_t from, std::int64_t to, std::size_t max_revision
 
 void EventLog::read(std::int64_t from, std::int64_t to, std::size_t max_revisions, std::size_t max_bytes, Batch& batch) const {
   std::lock_guard lock(mutex_);
-  copy(from, to, max_revisions, max_bytes, batch);
+  copy(std::max(first_, complete_from_), from, to, max_revisions, max_bytes, batch);
 }
 
 void EventLog::take(Reader& reader, std::int64_t from, std::size_t max_revisions, std::size_t max_bytes, Batch& batch) {
   std::lock_guard lock(mutex_);
-  copy(std::max(from, reader.taken_ + 1), head(), max_revisions, max_bytes, batch);
-  // The reader owns what it receives. Revisions that are no longer kept are lost for it.
-  reader.taken_ = batch.revisions.empty() ? batch.head : batch.revisions.back().revision();
+  from = std::max(from, reader.taken_ + 1);
+  const auto large = spans_.lower_bound(from);
+  if (large != spans_.end() && large->first == from) {
+    const bool kept = static_cast<bool>(revisions_[static_cast<std::size_t>(from - first_)]);
+    copy(kept ? first_ : from + 1, from, from, 1, 1, batch);
+    batch.spans = large->second;
+    reader.taken_ = from;
+  } else {
+    copy(first_, from, large == spans_.end() ? head() : large->first - 1, max_revisions, max_bytes, batch);
+    // The reader owns what it receives. Revisions that are no longer kept are lost for it.
+    reader.taken_ = batch.revisions.empty() ? batch.head : batch.revisions.back().revision();
+  }
   reader.wants_wake_ = reader.taken_ == batch.head;
 }
 

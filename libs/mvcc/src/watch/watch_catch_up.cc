@@ -14,13 +14,6 @@ namespace {
 /// The limit for events that one slice sends to watchers that catch up. Only the last response may exceed it. This is
 /// about a millisecond of work.
 constexpr std::size_t kSliceBytes = 2 << 20;
-/// About how many events of a revision are in this range, by a sample.
-std::size_t estimate_matches(const RevisionEvents& revision, const KeyRange& range) {
-  const std::size_t stride = revision.size() / 64 + 1;
-  std::size_t matches = 0;
-  for (std::size_t e = 0; e < revision.size(); e += stride) matches += range.contains(revision[e].key) ? stride : 0;
-  return matches;
-}
 
 }  // namespace
 
@@ -95,16 +88,6 @@ void WatchHub::on_history(HistoryBatch batch) {
 void WatchHub::feed(std::vector<Watcher*>& group, std::span<const RevisionEvents> revisions, std::int64_t covered_to,
                     std::int64_t header) {
   std::size_t given = 0;
-  const std::size_t width = std::max<std::size_t>(1, widest(revisions));
-  if (width > options_.events_at_once || width * group.size() > options_.matches_per_revision) {
-    // The group begins with those that are furthest behind. These revisions may be older than what the others need.
-    const std::size_t most = std::min(group.size(), std::max<std::size_t>(1, options_.matches_per_revision / width));
-    const auto wide = std::ranges::find(revisions, width, &RevisionEvents::size);
-    std::size_t kept = 0;
-    for (std::size_t matches = 0; kept < most && matches < options_.matches_per_pass; ++kept)
-      if (width > options_.events_at_once) matches += estimate_matches(*wide, group[kept]->range());
-    for (; group.size() > kept; group.pop_back()) join_or_lag(*group.back());
-  }
   // Watchers whose response was full continue from where it ended.
   while (!group.empty()) {
     WatcherSet set(random_.next());
@@ -114,6 +97,14 @@ void WatchHub::feed(std::vector<Watcher*>& group, std::span<const RevisionEvents
       from = std::min(from, watcher->next);
     }
     while (!revisions.empty() && revisions.front().revision() < from) revisions = revisions.subspan(1);
+    if (!revisions.empty() && may_exceed_limit(set, revisions.front())) {
+      // The group begins with the watcher for which this round was chosen.
+      thin_out(set, revisions.front(), group.front(), [&](Watcher& heavy) {
+        set.erase(heavy.range(), &heavy);
+        join_or_lag(heavy);
+      });
+      std::erase_if(group, [](const Watcher* watcher) { return watcher->place != Watcher::Place::kNone; });
+    }
     const std::size_t matched = match(set, revisions, true);
     const std::int64_t matched_to = matched == revisions.size() ? covered_to : revisions[matched].revision() - 1;
     group_by_watcher();

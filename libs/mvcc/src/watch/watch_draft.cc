@@ -16,9 +16,12 @@ bool WatchHub::begin_draft(const Touched& touched, std::span<const RevisionEvent
   const std::size_t first = by_watcher_[touched.first].revision;
   std::size_t end = by_watcher_[touched.first + touched.count - 1].revision + 1;
   // The pass has cut this response only because it did not know its size. The draft goes on while the stream has room.
-  if (touched.cut != 0 && touched.lookups_left > 0) end = std::clamp(first + options_.revisions_per_response, end, revisions.size());
+  const bool few_of_many = revisions[first].size() > options_.events_at_once && touched.count <= options_.events_per_slice;
+  if (touched.cut != 0 && touched.lookups_left > 0 && !few_of_many) end = std::clamp(first + options_.revisions_per_response, end, revisions.size());
   Drafting job{&watcher, std::move(draft), header, {revisions.data() + first, revisions.data() + end}};
   for (const RevisionEvents& revision : job.revisions) job.held_bytes += revision.memory_bytes();
+  for (const Match& found : std::span(by_watcher_).subspan(touched.first, few_of_many ? touched.count : 0))
+    if (found.revision == first) job.selected.push_back(found.event);
   remove(watcher);
   watcher.next = revisions[first].revision();
   if (has_room_for(job)) {
@@ -36,7 +39,10 @@ bool WatchHub::has_room_for(const Drafting& job) const {
   if (drafting_.empty()) return true;
   std::size_t bytes = job.bytes_beyond(drafting_.back());
   for (std::size_t i = 1; i < drafting_.size(); ++i) bytes += drafting_[i].bytes_beyond(drafting_[i - 1]);
-  return drafting_.size() < options_.watchers_per_round && bytes <= options_.bytes_per_response;
+  // A short response is cheap to keep, but finding its events again takes a pass over the whole revision.
+  constexpr std::size_t kRoundsOfShortResponses = 32;
+  const std::size_t rounds = job.selected.empty() || job.revisions.size() > 1 ? 1 : kRoundsOfShortResponses;
+  return drafting_.size() < rounds * options_.watchers_per_round && bytes <= options_.bytes_per_response;
 }
 
 void WatchHub::continue_draft() {
@@ -71,9 +77,11 @@ bool WatchHub::add_slice(Drafting& job) {
   std::size_t looks = 0;
   do {
     const RevisionEvents& revision = job.revisions[job.revision];
-    while (job.event < revision.size()) {
+    const bool selects = job.revision == 0 && !job.selected.empty();
+    while (job.event < (selects ? job.selected.size() : revision.size())) {
       if (job.events_added == most_events || job.bytes_added > most_bytes || ++looks > options_.matches_per_pass) return false;
-      const Event event = revision[job.event++];
+      const Event event = revision[selects ? job.selected[job.event] : job.event];
+      ++job.event;
       if (!range.contains(event.key) || watcher.filtered(event)) continue;
       base::Bytes previous;
       if (watcher.prev_kv && !event.creates) previous = store_.value_at(event.key, revision.revision() - 1).value_or("");

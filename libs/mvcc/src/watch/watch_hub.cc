@@ -231,30 +231,64 @@ bool WatchHub::advance() {
   log_.take(reader_, cursor_ + 1, kSliceRevisions, options_.bytes_per_slice, batch_);
   // The skipped revisions concern no watcher of this hub.
   if (batch_.epoch == epoch_) cursor_ = batch_.from - 1;
-  if (batch_.epoch != epoch_ || batch_.first > cursor_ + 1) {
+  if (batch_.epoch != epoch_ || (batch_.first > cursor_ + 1 && !batch_.spans)) {
     // Either the store was replaced, or the log no longer has revisions that this hub has not seen. The database still
     // has them.
     epoch_ = batch_.epoch;
     lag_all_synced();
-    return false;
-  }
-  if (batch_.revisions.empty()) return false;
-  const std::size_t width = widest(batch_.revisions);
-  if (width * synced_.size() > (width > options_.events_at_once ? options_.matches_per_pass : options_.matches_per_revision)) {
-    // Some revision changed very many keys. The watchers receive it in groups.
-    lag_all_synced();
+    // The log wakes only a reader that has taken everything.
+    const bool took_some = batch_.spans || !batch_.revisions.empty();
     end_pass();
-    return false;
+    return took_some;
   }
-  std::span<const RevisionEvents> rest = batch_.revisions;
-  while (!rest.empty() && !passed_over_enough()) rest = rest.subspan(deliver_to_synced(rest));
-  if (!rest.empty()) lag_all_synced();
+  if (batch_.spans && (batch_.revisions.empty() || batch_.revisions.front().size() > synced_.size())) advance_by_spans();
+  else if (batch_.revisions.empty()) return false;
+  else deliver_batch(synced_);
   end_pass();
   return cursor_ < batch_.head;
 }
 
-std::size_t WatchHub::deliver_to_synced(std::span<const RevisionEvents> revisions) {
-  const std::size_t matched = match(synced_, revisions, false);
+void WatchHub::advance_by_spans() {
+  WatcherSet inside(random_.next());
+  synced_.for_each([&](void* entry) {
+    const KeyRange range = static_cast<Watcher*>(entry)->range();
+    if (batch_.spans->overlaps(range)) inside.insert(range, entry);
+  });
+  if (!batch_.revisions.empty()) return deliver_batch(inside);
+  inside.for_each([this](void* entry) { leave_behind(*static_cast<Watcher*>(entry)); });
+  ++cursor_;
+  inside.for_each([this](void* entry) { join_or_lag(*static_cast<Watcher*>(entry)); });
+}
+
+void WatchHub::leave_behind(Watcher& watcher) {
+  remove(watcher);
+  watcher.next = std::max(watcher.next, cursor_ + 1);
+}
+
+void WatchHub::deliver_batch(WatcherSet& set) {
+  std::vector<Watcher*> evicted;
+  const auto evict = [&](Watcher& watcher) {
+    if (&set != &synced_) set.erase(watcher.range(), &watcher);
+    leave_behind(watcher);
+    evicted.push_back(&watcher);
+  };
+  for (std::span<const RevisionEvents> rest = batch_.revisions; !rest.empty();) {
+    if (passed_over_enough()) {
+      std::vector<Watcher*> wasteful;
+      set.for_each([&](void* entry) {
+        if (auto* watcher = static_cast<Watcher*>(entry); watcher->passed_over_in == pass_) wasteful.push_back(watcher);
+      });
+      for (Watcher* watcher : wasteful) evict(*watcher);
+      passed_over_ = 0;
+    }
+    if (may_exceed_limit(set, rest.front())) thin_out(set, rest.front(), nullptr, evict);
+    rest = rest.subspan(deliver_to_synced(set, rest));
+  }
+  for (Watcher* watcher : evicted) join_or_lag(*watcher);
+}
+
+std::size_t WatchHub::deliver_to_synced(const WatcherSet& set, std::span<const RevisionEvents> revisions) {
+  const std::size_t matched = match(set, revisions, false);
   cursor_ = revisions[matched - 1].revision();
   group_by_watcher();
   for (const Touched& touched : touched_) {

@@ -2,20 +2,50 @@
 #include <etcdpp/mvcc/watch_hub.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "watcher.h"
 
 namespace etcdpp::mvcc {
+
+std::size_t WatchHub::match_limit(const RevisionEvents& revision) const {
+  return revision.size() > options_.events_at_once ? options_.matches_per_pass : options_.matches_per_revision;
+}
+
+bool WatchHub::may_exceed_limit(const WatcherSet& set, const RevisionEvents& revision) const {
+  return set.size() > 1 && revision.size() * set.size() > match_limit(revision);
+}
+
+void WatchHub::thin_out(const WatcherSet& set, const RevisionEvents& revision, const Watcher* spared, const std::function<void(Watcher&)>& evict) {
+  const std::size_t limit = match_limit(revision), share = std::max<std::size_t>(1, limit / set.size());
+  ++pass_;
+  std::size_t matches = 0;
+  std::vector<Watcher*> heavy;
+  for (std::size_t e = 0; e < revision.size() && set.size() > 1; ++e) {
+    set.match(revision[e].key, [&](void* entry) {
+      Watcher& watcher = *static_cast<Watcher*>(entry);
+      if (std::exchange(watcher.pass, pass_) != pass_) watcher.matches = 0;
+      ++watcher.matches;
+      if (++matches <= limit || watcher.matches <= share || &watcher == spared) return;
+      matches -= watcher.matches;
+      heavy.push_back(&watcher);
+    });
+    for (Watcher* watcher : heavy) evict(*watcher);
+    heavy.clear();
+  }
+}
 
 std::size_t WatchHub::match(const WatcherSet& set, std::span<const RevisionEvents> revisions, bool cut) {
   ++pass_;
   touched_.clear();
   matches_.clear();
   previous_.clear();
+  if (set.size() == 0) return revisions.size();
   std::size_t previous_bytes = 0;
   for (std::uint32_t r = 0; r < revisions.size(); ++r) {
     if (matches_.size() >= options_.matches_per_pass || previous_bytes > options_.bytes_per_response) return r;
-    if (r > 0 && passed_over_enough()) return r;
+    // The caller has thinned out the set only for the first revision.
+    if (r > 0 && (passed_over_enough() || may_exceed_limit(set, revisions[r]))) return r;
     const std::int64_t revision = revisions[r].revision();
     for (std::uint32_t e = 0; e < revisions[r].size(); ++e) {
       const Event event = revisions[r][e];
@@ -24,6 +54,7 @@ std::size_t WatchHub::match(const WatcherSet& set, std::span<const RevisionEvent
         Watcher& watcher = *static_cast<Watcher*>(entry);
         if (revision < watcher.next || watcher.filtered(event)) {
           ++passed_over_;
+          watcher.passed_over_in = pass_;
           return;
         }
         if (watcher.pass != pass_) {
@@ -40,7 +71,10 @@ std::size_t WatchHub::match(const WatcherSet& set, std::span<const RevisionEvent
                               .cut = 0});
         }
         Touched& touched = touched_[watcher.slot];
-        if (touched.cut != 0) return;
+        if (touched.cut != 0) {
+          ++passed_over_;
+          return;
+        }
         if (touched.last != revision) {
           if (cut && (touched.revisions == options_.revisions_per_response || touched.lookups_left > 0 ||
                       touched.bytes >= std::min(options_.bytes_per_response, touched.room))) {
@@ -114,6 +148,7 @@ const base::SharedBytes& WatchHub::previous_value(const RevisionEvents& revision
 void WatchHub::end_pass() {
   passed_over_ = 0;
   batch_.revisions.clear();
+  batch_.spans.reset();
   previous_.clear();
   if (matches_.capacity() <= 2 * options_.matches_per_pass) return;
   std::vector<Match>().swap(matches_);

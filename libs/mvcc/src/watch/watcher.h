@@ -32,6 +32,10 @@ struct WatchHub::Watcher {
   /// The position of the watcher in the hub's touched_, if `pass` is equal to that of the hub.
   std::uint32_t pass = 0;
   std::uint32_t slot = 0;
+  /// What thin_out() has counted for the watcher, if `pass` is equal to that of the hub.
+  std::uint32_t matches = 0;
+  /// The last pass in which the watcher did not want an event in its range.
+  std::uint32_t passed_over_in = 0;
   // For WatcherList.
   Watcher* before = nullptr;
   Watcher* behind = nullptr;
@@ -117,6 +121,8 @@ struct WatchHub::Drafting {
   std::size_t held_bytes = 0;           ///< the memory of `revisions`
   std::size_t revision = 0, event = 0;  ///< the position of the next event to look at
   std::size_t events_added = 0, bytes_added = 0;
+  /// If only a few events of the first revision are wanted: their positions, to which `event` then refers.
+  std::vector<std::uint32_t> selected{};
 
   /// The memory that this response keeps alive in addition to that of the response before it.
   std::size_t bytes_beyond(const Drafting& before) const {
@@ -130,12 +136,5 @@ struct WatchHub::Match {
   std::uint32_t revision;  ///< the position in the current slice of revisions
   std::uint32_t event;
 };
-
-/// The largest number of events in one of these revisions.
-inline std::size_t widest(std::span<const RevisionEvents> revisions) {
-  std::size_t most = 0;
-  for (const RevisionEvents& revision : revisions) most = std::max(most, revision.size());
-  return most;
-}
 
 }  // namespace etcdpp::mvcc

@@ -17,6 +17,8 @@ struct Change {
   base::BytesView key;
   /// The encoded mvccpb.KeyValue of the event: the stored row of a put, or {key, mod_revision} of a deletion.
   base::BytesView key_value;
+  /// Whether the previous change belongs to the same deletion of a range, whose keys ascend.
+  bool continues_range = false;
 };
 
 /// The store reports every change through this interface, in the order of revisions. The event log implements it.

@@ -4,12 +4,15 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
+#include <memory>
 #include <mutex>
 #include <vector>
 
 #include <etcdpp/base/guarded.h>
 #include <etcdpp/mvcc/commit_observer.h>
 #include <etcdpp/mvcc/key_filter.h>
+#include <etcdpp/mvcc/key_spans.h>
 #include <etcdpp/mvcc/revision_events.h>
 
 namespace etcdpp::mvcc {
@@ -30,7 +33,7 @@ struct EventLogOptions {
 ///
 /// Threads: only the apply loop calls on_change, on_end, publish and reset; any thread may call the others. There is
 /// one mutex, which is held only while references are moved.
-/// Bound: EventLogOptions. A revision that is larger than max_bytes is not kept at all.
+/// Bound: EventLogOptions. Of a large revision that does not fit, only the KeySpans are kept, until all hubs have them.
 class EventLog final : public CommitObserver {
  public:
   /// The log calls a Listener when there are new events. The listener should make the thread that owns the hub call
@@ -106,6 +109,8 @@ class EventLog final : public CommitObserver {
     std::int64_t head = 0;
     /// The number of resets.
     std::uint64_t epoch = 0;
+    /// take() returns a large revision by itself, with these spans. If its events are not kept, `revisions` is empty.
+    std::shared_ptr<const KeySpans> spans{};
   };
   /// Reads the revisions from `from` to at most `to`. It stops when it has reached `max_revisions` or `max_bytes`; the
   /// last revision may exceed `max_bytes`. `batch` can be reused.
@@ -117,23 +122,35 @@ class EventLog final : public CommitObserver {
   std::size_t bytes() const;
 
  private:
-  void copy(std::int64_t from, std::int64_t to, std::size_t max_revisions, std::size_t max_bytes, Batch& batch) const
-      ETCDPP_WITH_LOCK(mutex_);
+  void copy(std::int64_t first, std::int64_t from, std::int64_t to, std::size_t max_revisions, std::size_t max_bytes,
+            Batch& batch) const ETCDPP_WITH_LOCK(mutex_);
   void trim() ETCDPP_WITH_LOCK(mutex_);
+  /// Drops the events of the oldest large revision that still has them. Returns false if there is none.
+  bool drop_large_events() ETCDPP_WITH_LOCK(mutex_);
+  void drop_spans_up_to(std::int64_t revision) ETCDPP_WITH_LOCK(mutex_);
+  void restart_at(std::int64_t first) ETCDPP_WITH_LOCK(mutex_);
   bool wanted(const Reader& reader) const;
 
   const EventLogOptions options_;
   // For the apply loop: the current transaction, and those of this batch.
   RevisionEventsBuilder building_;
   bool too_large_ = false;
-  std::vector<RevisionEvents> ended_;
+  KeySpans building_spans_;
+  struct Ended {
+    std::int64_t revision;
+    RevisionEvents events;
+    std::shared_ptr<const KeySpans> spans;
+  };
+  std::vector<Ended> ended_;
   std::vector<std::uint64_t> key_hashes_;
 
   std::atomic<std::int64_t> head_;
   mutable std::mutex mutex_;
-  // revisions_[i] is first_ + i.
+  // revisions_[i] is first_ + i. It is null if its events were dropped, which is true of none from complete_from_ on.
   std::deque<RevisionEvents> revisions_ ETCDPP_GUARDED_BY(mutex_);
   std::int64_t first_ ETCDPP_GUARDED_BY(mutex_);
+  std::int64_t complete_from_ ETCDPP_GUARDED_BY(mutex_) = 0;
+  std::map<std::int64_t, std::shared_ptr<const KeySpans>> spans_ ETCDPP_GUARDED_BY(mutex_);
   std::size_t bytes_ ETCDPP_GUARDED_BY(mutex_) = 0;
   std::uint64_t epoch_ ETCDPP_GUARDED_BY(mutex_) = 0;
   std::vector<Reader*> readers_ ETCDPP_GUARDED_BY(mutex_);

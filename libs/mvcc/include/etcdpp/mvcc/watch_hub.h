@@ -106,6 +106,9 @@ struct WatchHubOptions {
 ///  - Parked: it is lagging, and its stream still has no room. Only its next revision is kept. etcd calls it a victim.
 ///  - Drafting: its next response is very long. The hub writes one such response at a time, and other such watchers wait.
 ///
+/// If a revision has too many matches for one pass, only watchers with many events in it become lagging. If the log had no
+/// room for its events, only those within its KeySpans do. The others stay synced, so no compaction can cancel them.
+///
 /// Lagging watchers are served in rounds of up to 512, from the log, or from the database if the log does not go back
 /// far enough. The rounds take turns between old and recent revisions, so no watcher starves while others keep arriving.
 /// They are synced again when they reach the cursor. All of this happens in the hub's own thread, so no event is lost or
@@ -182,8 +185,14 @@ class WatchHub {
   bool settled(const Watcher& watcher) const;
 
   bool advance();
-  /// Sends one or more revisions from the front of `revisions` to the synced watchers, and returns how many.
-  std::size_t deliver_to_synced(std::span<const RevisionEvents> revisions);
+  /// Moves the cursor over a large revision, at no cost for the watchers outside its spans.
+  void advance_by_spans();
+  /// Sends the revisions of batch_ to the watchers of `set`, which is synced_ or a part of it.
+  void deliver_batch(WatcherSet& set);
+  /// Sends one or more revisions from the front of `revisions` to these synced watchers, and returns how many.
+  std::size_t deliver_to_synced(const WatcherSet& set, std::span<const RevisionEvents> revisions);
+  /// Takes a watcher out of the synced ones, at the cursor. Pass it to join_or_lag() when the cursor has moved on.
+  void leave_behind(Watcher& watcher);
   /// Cancels one round of the watchers whose next revision has been compacted. Returns false if some may be left.
   bool cancel_compacted(CatchUpQueue& queue);
   /// Takes the watchers for which a read has brought something.
@@ -194,6 +203,12 @@ class WatchHub {
 
   /// Returns the number of revisions that it has compared, which is at least 1 if there are any.
   std::size_t match(const WatcherSet& set, std::span<const RevisionEvents> revisions, bool cut);
+  /// The most matches that one pass may find in this revision, and whether these watchers could exceed that.
+  std::size_t match_limit(const RevisionEvents& revision) const;
+  bool may_exceed_limit(const WatcherSet& set, const RevisionEvents& revision) const;
+  /// Calls `evict`, which must take the watcher out of `set`, until the matches of the others in `revision` fit into
+  /// about one pass. `spared` stays, and so does every watcher that has no more than its share of the limit.
+  void thin_out(const WatcherSet& set, const RevisionEvents& revision, const Watcher* spared, const std::function<void(Watcher&)>& evict);
   /// Unwanted events fill no stream, so only this limit ends the work on them.
   bool passed_over_enough() const { return passed_over_ >= options_.matches_per_revision; }
   void group_by_watcher();

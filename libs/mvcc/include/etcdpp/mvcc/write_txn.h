@@ -50,7 +50,7 @@ class WriteTxn {
   std::int64_t end();
 
  private:
-  void tombstone(TreeIndex::Slot& slot, base::BytesView key);
+  void tombstone(TreeIndex::Slot& slot, base::BytesView key, bool continues_range);
 
   Store& store_;
   const std::int64_t begin_;
