@@ -65,14 +65,15 @@ class ApiServer:
     def items(self, kinds, *words):
         return json.loads(self.kubectl("get", kinds, "-ojson", *words))["items"]
 
-    def start_controllers(self):
+    def start_controllers(self, leader_elect=False):
         flags = {
             "kubeconfig": self.config,
             "secure-port": 0,
-            "leader-elect": "false",
+            "leader-elect": str(leader_elect).lower(),
             "service-account-private-key-file": self.key,
             "root-ca-file": self.certificate,
             "flex-volume-plugin-dir": self.lab.folder / "plugins",
         }
-        self.lab.start("kube-controller-manager", "kube-controller-manager", flags)
+        process = self.lab.start("kube-controller-manager", "kube-controller-manager", flags)
         await_that("the controllers work", lambda: self.items("serviceaccounts"))
+        return process

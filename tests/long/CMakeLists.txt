@@ -95,6 +95,7 @@ etcdpp_add_long_test(kubernetes_burnt_site 3 [[tests/kubernetes/run minio --bin 
 etcdpp_add_long_test(kubernetes_objects 3 [[KUBERNETES_N=100 KUBERNETES_SEED=$RANDOM tests/interop/run kubernetes]])
 etcdpp_add_long_test(kubernetes_undelete 10 [[tests/kubernetes/run undelete --bin $BIN]])
 etcdpp_add_long_test(kubernetes_kubeadm 5 [[tests/kubernetes/run kubeadm --bin $BIN]])
+etcdpp_add_long_test(kubernetes_flood 3 [[tests/kubernetes/run flood --bin $BIN]])
 etcdpp_add_long_test(kubernetes_ui 2 [[tests/kubernetes/run ui --bin $BIN]])
 
 # In an emulated guest
