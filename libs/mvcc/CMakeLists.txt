@@ -15,11 +15,11 @@ etcdpp_add_test(mvcc_test
   SOURCES
     src/hash_kv_test.cc src/key_value_test.cc src/pins_test.cc src/readers_test.cc src/replacement_test.cc
     src/restoration_test.cc src/store_test.cc
-    src/index/tree_index_test.cc
+    src/index/tree_index_test.cc src/index/index_repack_test.cc
   DEPS etcdpp::mvcc)
 
 etcdpp_add_test(watch_test
   SOURCES
     src/watch/event_log_test.cc src/watch/history_reader_test.cc src/watch/watch_hub_test.cc
-    src/watch/watcher_set_test.cc src/watch/catch_up_queue_test.cc
+    src/watch/watcher_set_test.cc src/watch/catch_up_queue_test.cc src/watch/wide_revision_test.cc
   DEPS etcdpp::mvcc)

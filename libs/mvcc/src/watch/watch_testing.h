@@ -115,8 +115,9 @@ class FakeStore final : public WatchStore {
   std::int64_t revision() const { return static_cast<std::int64_t>(states_.size()) - 1; }
   const std::map<std::string, std::string>& state(std::int64_t revision) const { return states_[static_cast<std::size_t>(revision)]; }
 
-  /// Applies a transaction. A key without a value is deleted, if it exists. Nothing is published.
-  void apply(const std::vector<std::pair<std::string, std::optional<std::string>>>& changes) {
+  /// Applies a transaction. A key without a value is deleted, if it exists. Nothing is published. Each group of
+  /// `keys_per_range` changes counts as one operation.
+  void apply(const std::vector<std::pair<std::string, std::optional<std::string>>>& changes, std::size_t keys_per_range = 1) {
     auto state = states_.back();
     std::vector<Change> made;
     for (const auto& [key, value] : changes) {
@@ -130,7 +131,9 @@ class FakeStore final : public WatchStore {
     std::int64_t sub = 0;
     for (const Change& change : made) {
       const base::Bytes kv = encoded(revision(), change);
-      log.on_change({.revision = {revision(), sub++}, .tombstone = change.tombstone, .creates = change.creates, .key = change.key, .key_value = kv});
+      const bool continues = static_cast<std::size_t>(sub) % keys_per_range != 0;
+      log.on_change({.revision = {revision(), sub++}, .tombstone = change.tombstone, .creates = change.creates, .key = change.key, .key_value = kv,
+                     .continues_range = continues});
     }
     log.on_end(revision());
     history[revision()] = std::move(made);
