@@ -213,11 +213,14 @@ void CommitLoop::give_back_retired() {
   switch (backend_.give_back_retired()) {
     case Backend::Retired::kNone: return;
     case Backend::Retired::kRead: look_at_retired_ = now + kRetiredPause; return;
-    case Backend::Retired::kGoing: look_at_retired_ = clock_.now() + copy_pause(); return;
+    case Backend::Retired::kGoing: look_at_retired_ = clock_.now() + copy_pause(pace_.longest_pause); return;
   }
 }
 
-base::Duration CommitLoop::copy_pause() const { return pace_.log_is_slow && pace_.log_is_slow() ? pace_.longest_pause : pace_.pause; }
+base::Duration CommitLoop::copy_pause(base::Duration if_log_is_slow) const {
+  if (!pace_.log_is_slow || !pace_.log_is_slow()) return pace_.pause;
+  return std::max(pace_.pause, std::min(if_log_is_slow, pace_.longest_pause));
+}
 
 base::Result<> CommitLoop::begin_copy(const Database& database) {
   // With its blocks allocated at once, a copy that cannot fit fails now, and does not fill the disk first.
@@ -261,7 +264,7 @@ base::Result<bool> CommitLoop::copy_step() {
   }
   backend_.copied_bytes_.store(copy_->live_bytes(), std::memory_order_relaxed);
   if (!*complete) {
-    copy_at_ = clock_.now() + copy_pause();
+    copy_at_ = clock_.now() + copy_pause(copy_->last_write() / 2);
     return true;
   }
   database->environment().set_superseded(true);

@@ -50,7 +50,9 @@ base::Result<bool> Defragmentation::step(const Database& from, std::size_t slice
     ETCDPP_TRY(copy_small(source, out));
     ETCDPP_TRY(environment_->set_lazy_meta(false));
   }
+  const base::Instant filled = options_.clock->now();
   ETCDPP_TRY(out.commit());
+  last_write_ = options_.clock->now() - filled;
   live_bytes_ = out.live_bytes();
   if (!complete) return false;
   // LMDB has synced the contents. This syncs the size and the blocks, which are metadata.

@@ -49,6 +49,8 @@ class Defragmentation {
   std::uint64_t rows() const { return rows_; }
   std::uint64_t live_bytes() const { return live_bytes_; }
   base::Instant begun() const { return begun_; }
+  /// How long the last slice took to write and sync.
+  base::Duration last_write() const { return last_write_; }
 
  private:
   Defragmentation(const Options& options, std::unique_ptr<Environment> environment, std::unique_ptr<Preallocation> preallocation)
@@ -65,6 +67,7 @@ class Defragmentation {
   std::size_t grown_ = 0;
   std::uint64_t rows_ = 0;
   std::uint64_t live_bytes_ = 0;
+  base::Duration last_write_{};
   bool renamed_ = false;
 };
 

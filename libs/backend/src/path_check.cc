@@ -80,11 +80,16 @@ void PathCheck::prefetch(base::BytesView key) {
     if (!branch || !branch->is_branch()) return;
     checked_[depth] = number;
     const std::size_t at = branch->lower_bound(key);
+    Prefetched& done = prefetched_[depth];
+    if (done.branch != number) done = {number, 0};
     number = branch->child(at);
-    if (std::exchange(prefetched_[depth], number) == number) continue;
     // The parts of a row may go on in the next leaf, which has a neighbour too.
-    const std::size_t end = std::min(at + 3, branch->count());
-    for (std::size_t first = at - std::min<std::size_t>(at, 1), adjacent = 0; first < end; first += adjacent) {
+    constexpr std::size_t kNeeded = 3, kAheadIfDense = 16;
+    if (at + kNeeded <= done.end) continue;
+    // Rows that are close together share their system calls and reads.
+    const std::size_t end = std::min(at + (at < done.end ? kAheadIfDense : kNeeded), branch->count());
+    const std::size_t begin = std::max(std::exchange(done.end, end), at - std::min<std::size_t>(at, 1));
+    for (std::size_t first = begin, adjacent = 0; first < end; first += adjacent) {
       for (adjacent = 1; first + adjacent < end && branch->child(first + adjacent) == branch->child(first) + adjacent;) ++adjacent;
       const char* const pages = map.page(branch->child(first));
       if (map.contains(pages)) ::madvise(const_cast<char*>(pages), adjacent * map.page_size(), MADV_WILLNEED);

@@ -45,7 +45,8 @@ class PathCheck {
   /// with its value.
   base::Result<> around(base::BytesView key) { return walk(key, End::kKey, true); }
   /// Asks the system to read the branches and leaves that around() will need, without waiting for the leaves. A page
-  /// fault would read far more than its page, so that scattered deletions would read the whole file.
+  /// fault would read far more than its page, so that scattered deletions would read the whole file. The keys
+  /// should ascend.
   void prefetch(base::BytesView key);
 
  private:
@@ -64,7 +65,12 @@ class PathCheck {
   bool root_known_ = false;
   TreeRoot root_;
   std::array<std::uint64_t, kDeepestTree + 1> checked_{};  // by depth; 0: none
-  std::array<std::uint64_t, kDeepestTree + 1> prefetched_{};  // likewise
+  // By depth: the children of `branch` before `end` have been prefetched, or passed.
+  struct Prefetched {
+    std::uint64_t branch;
+    std::size_t end;
+  };
+  std::array<Prefetched, kDeepestTree + 1> prefetched_{};
   std::unordered_set<std::uint64_t> checked_beside_;
   base::BytesView from_, below_;
 };

@@ -113,7 +113,8 @@ class CommitLoop {
   base::Result<> switch_generation();
   void end_copy(base::Error why);
   void give_back_retired();
-  base::Duration copy_pause() const;
+  /// The pause after a piece of background work: about `if_log_is_slow`, within the limits of the CopyPace.
+  base::Duration copy_pause(base::Duration if_log_is_slow) const;
 
   Backend& backend_;
   const base::Clock& clock_;

@@ -28,9 +28,9 @@ struct DefragmentProgress {
 /// it has copied and synced.
 struct CopyPace {
   std::size_t slice_bytes = 1u << 20;
-  base::Duration pause = std::chrono::milliseconds(2);
-  /// Returns whether the fdatasyncs of the log have become slower. The commit loop calls it after each slice, and
-  /// pauses for `longest_pause` if it returns true.
+  base::Duration pause = std::chrono::microseconds(100);
+  /// Returns whether the fdatasyncs of the log have become slower. The commit loop calls it after each slice. If it
+  /// returns true, the pause grows with the time that the slice took to write, up to `longest_pause`.
   std::function<bool()> log_is_slow;
   base::Duration longest_pause = std::chrono::milliseconds(50);
 };

@@ -79,7 +79,7 @@ class Store {
   void hash_compactions_if(std::function<bool()> needed) { hash_needed_ = std::move(needed); }
   /// Does a slice of a compaction's work on the index, or of TreeIndex::repack(), if one is due. If it returns true, call
   /// publish(), and call it again when there is nothing more urgent.
-  bool step_compaction(std::size_t budget = 2'000);
+  bool step_compaction(std::size_t budget = 500);
 
   /// A reader of the applied state, including unpublished entries and an open transaction. It is valid until the next
   /// change. This waits while there are too many readers.
