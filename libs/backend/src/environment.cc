@@ -24,7 +24,7 @@ namespace {
 constexpr std::uint64_t kSmallestMap = 1u << 20;
 
 bool is_out_of_space(int code) {
-  return code == MDB_MAP_FULL || base::is_no_space(std::error_code(code, std::generic_category()));
+  return base::is_no_space(std::error_code(code, std::generic_category()));
 }
 
 bool larger_than_memory(const std::string& path) {
@@ -63,6 +63,9 @@ std::string lmdb_version() {
 }
 
 base::Error engine_error(int code, std::string where) {
+  if (code == MDB_MAP_FULL)
+    return base::Error(Errc::kNoSpace, where + ": the file fills the address space that could be mapped for it")
+        .with_next_step("Raise the limit (ulimit -v, or LimitAS of systemd), and start the program again");
   if (is_out_of_space(code)) return base::Error(Errc::kNoSpace, where + ": " + mdb_strerror(code));
   if (code == MDB_CORRUPTED || code == MDB_PAGE_NOTFOUND || code == MDB_INVALID || code == MDB_VERSION_MISMATCH ||
       code == MDB_PANIC)

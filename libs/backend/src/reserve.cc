@@ -34,7 +34,11 @@ std::uint64_t CommitLoop::room_for_buffers() const {
 RoomLeft CommitLoop::room_left() const {
   const auto reserve = static_cast<std::int64_t>(reserve_bytes());
   const auto left = static_cast<std::int64_t>(room_in_file_) - static_cast<std::int64_t>(room_for_buffers());
-  return {.grows = grows_, .blocked = out_of_space_, .above_reserve = left - reserve, .reserve = reserve};
+  return {.grows = grows_,
+          .blocked = out_of_space_,
+          .above_reserve = left - reserve,
+          .reserve = reserve,
+          .map_is_full = map_is_full_};
 }
 
 base::Result<> CommitLoop::keep_reserve(bool committed) {
@@ -46,6 +50,7 @@ base::Result<> CommitLoop::keep_reserve(bool committed) {
   const std::uint64_t used = database->environment().allocated_bytes();
   const std::uint64_t coming = reserve_.coming_bytes ? most_written(reserve_.coming_bytes()) : 0;
   const std::uint64_t wanted = used + room_for_buffers() + coming + reserve_bytes() + reserve_.least_bytes;
+  map_is_full_ = wanted > database->environment().map_size();
 
   // A copy that was begun on a full disk has borrowed the reserve.
   const bool waits = (reserve_.must_wait && reserve_.must_wait()) || (copy_ && !grows_);

@@ -135,6 +135,7 @@ class CommitLoop {
   // The thread of the loop writes these, for room_left().
   std::atomic<bool> out_of_space_{false};
   std::atomic<bool> grows_{true};
+  std::atomic<bool> map_is_full_{false};
   std::atomic<std::uint64_t> room_in_file_{0};
 
   // If the running commit shows no more headway until this time, it counts as standing still.

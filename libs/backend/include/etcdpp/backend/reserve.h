@@ -30,6 +30,8 @@ struct RoomLeft {
   std::int64_t above_reserve = 0;
   /// The size of the whole reserve.
   std::int64_t reserve = 0;
+  /// The file cannot grow because of the size of its memory map (Options::map_size), whatever space the disk has.
+  bool map_is_full = false;
 };
 
 }  // namespace etcdpp::backend

@@ -36,6 +36,11 @@ std::string_view own_consequence(DiskSpace own) {
 
 std::string explain(DiskStatus status, const LocalDiskState& files, const config::Config& config) {
   if (status.files_deleted) return {};  // DeletionDetector reports this
+  if (files.database.map_is_full && status.own != DiskSpace::kEnough && files.wal == DiskSpace::kEnough)
+    return fmt::format(
+        "the database in {} fills the address space that could be mapped for it, and {}; raise the limit (ulimit -v, "
+        "or LimitAS of systemd), and restart this member",
+        config.effective_data_dir(), own_consequence(status.own));
   std::string text;
   if (status.own != DiskSpace::kEnough) {
     const bool of_wal = files.wal > database_space(files, status.own);
@@ -113,7 +118,8 @@ void DiskMonitor::publish(DiskStatus status, const LocalDiskState& files) {
   }
   ports_.member.disk = status;
   if (changed && text.empty() && !status.files_deleted) ports_.logger.info("disk space is available again");
-  if (changed && !text.empty()) ports_.logger.error("disk full", {{"reason", text}});
+  if (changed && !text.empty())
+    ports_.logger.error(files.database.map_is_full ? "address space full" : "disk full", {{"reason", text}});
   ports_.on_change(status);
 }
 
