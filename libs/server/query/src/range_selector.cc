@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <tuple>
 #include <utility>
 
 #include <etcdpp/mvcc/key_value.h>
@@ -137,6 +138,12 @@ base::Result<> RangeSelector::keep(const mvcc::RangeReader& reader, const KeySta
                                     .value = {}});
   }
   if (!wanted) return {};
+  // Locks and elections ask for the oldest or newest key. Keeping only the best row spares them the sorting.
+  if (sorted_ && limit_ == 1 && !by_value(request_) && !kept_.empty()) {
+    if (std::tie(row.order, row.ordinal) > std::tie(kept_.back().order, kept_.back().ordinal)) return {};
+    kept_.pop_back();
+    total_bytes_ = 0;
+  }
   row.framed_bytes = static_cast<std::uint32_t>(mvcc::framed_size(row_bytes));
   total_bytes_ += row.framed_bytes;
   kept_.push_back(row);

@@ -102,6 +102,7 @@ TEST_CASE("range selector: any order, filter and limit gives in slices what the 
     }
     if (random.one_in(3)) request.set_revision(2 + static_cast<std::int64_t>(random.below(2000)));
     if (random.one_in(2)) request.set_limit(1 + static_cast<std::int64_t>(random.below(300)));
+    if (random.one_in(4)) request.set_limit(1);
     request.set_sort_order(static_cast<RangeRequest::SortOrder>(random.below(3)));
     request.set_sort_target(static_cast<RangeRequest::SortTarget>(random.below(5)));
     request.set_keys_only(random.one_in(4));

@@ -1,5 +1,6 @@
 #include <etcdpp/api/kv/range_answer.h>
 
+#include <chrono>
 #include <limits>
 
 #include <etcdpp/api/call/status_map.h>
@@ -19,6 +20,10 @@ using etcdserverpb::RangeRequest;
 
 /// This many keys are selected without a pause, although their values may have to be read.
 constexpr std::int64_t kFewKeys = 1'000;
+/// Once a turn of an I/O thread has taken this long, it selects only kFewKeysWhenBusy. Otherwise, a thousand such
+/// requests that arrive together would keep it from its other clients.
+constexpr base::Duration kBusyTurn = std::chrono::milliseconds(5);
+constexpr std::int64_t kFewKeysWhenBusy = 100;
 /// Answers below this size are made in one piece.
 constexpr std::int64_t kWorthStreaming = 64 * 1024;
 
@@ -103,7 +108,9 @@ void answer_selected(RangeShared& shared, net::GrpcCall& call, const RangeReques
   if (!started) return refuse(shared.basics, call, reply, started.error());
   const auto counted = cursor.measure(reader, kKeysPerSlice);
   if (!counted) return refuse(shared.basics, call, reply, counted.error());
-  if (!*counted || cursor.answer().count > kFewKeys) return answer_at_length(shared, call, request, cursor, reply);
+  const net::IoThread& thread = *shared.threads.at(&call.executor());
+  const bool busy = thread.clock().now() - thread.now() > kBusyTurn;
+  if (!*counted || cursor.answer().count > (busy ? kFewKeysWhenBusy : kFewKeys)) return answer_at_length(shared, call, request, cursor, reply);
 
   RangeSelector selector(request, mvcc::behind(cursor.answer().revision));
   const auto chosen = selector.choose_all(reader);
