@@ -151,6 +151,14 @@ groups:
           summary: "The database of {{ $labels.instance }} takes {{ $value | humanizePercentage }} of its quota."
           description: "At the quota, the cluster refuses puts. Run `etcdppctl make-room`, or raise --quota-backend-bytes."
           runbook_url: docs/runbooks/database-space-exceeded.md
+      - alert: EtcdppDatabaseFillingUp
+        expr: etcdpp_quota_full_in_seconds{job=~".*etcd.*"} > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "At its present growth, the database of {{ $labels.instance }} is full in {{ $value | humanizeDuration }}."
+          description: "At the quota, the cluster refuses puts. `etcdppctl status` names the prefix and its writer."
+          runbook_url: docs/runbooks/database-space-exceeded.md
       - alert: EtcdppArchiveBehind
         expr: etcdpp_archive_lag_seconds{job=~".*etcd.*"} > etcdpp_archive_interval_seconds{job=~".*etcd.*"} + 60
         for: 5m

@@ -17,6 +17,7 @@ import time
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "e2e" / "support"))
 from etcd_tools import etcd_tools
 from of_certificates import FAKETIME
+from of_disks import STRACE
 from own_network import enter_own_network
 from plan import shape_of, troubles_of
 from play import Play
@@ -64,6 +65,8 @@ def lacking(options):
     lacks = {}
     if not FAKETIME:
         lacks |= dict.fromkeys(("clock_ahead", "clock_behind"), "libfaketime")
+    if not STRACE:
+        lacks |= dict.fromkeys(("hung_disk", "hung_disks_of_quorum"), "strace")
     if not (options.etcd and (options.etcd / "etcd-3.5").exists()):
         lacks["unfinished_upgrade"] = "etcd-3.5 beside etcd"
     return lacks

@@ -10,7 +10,7 @@ PASSING = {
     *("no-member-answers", "endpoint-silent", "no-majority", "no-leader", "no-read", "peer-link", "members-unknown"),
     *("member-stopped", "member-unreachable", "member-hangs", "member-not-serving", "member-out-of-reach"),
     *("member-cut-off", "member-behind", "member-lists-differ", "wrong-client-url"),
-    *("no-grpc", "disk-stalls", "writes-stalled", "quota-unexplained", "keys-undecided"),
+    *("no-grpc", "disk-stalls", "writes-stalled", "quota-unexplained", "keys-undecided", "overloaded"),
 }
 DESTRUCTIVE = re.compile(r"\b(member (remove|replace|repair)|make-room|compaction|del|recover)\b(?!.*--(dry-run|help))")
 
@@ -72,7 +72,8 @@ class Judge:
     def faults(self, findings):
         if not findings:
             lasting = ", ".join(map(str, self.troubles))
-            return [Fault("status calls a troubled cluster well", lasting, may_pass=True)] if lasting else []
+            may_pass = not any(trouble.never_well for trouble in self.troubles)
+            return [Fault("status calls a troubled cluster well", lasting, may_pass)] if lasting else []
         faults = []
         stale = {identifier for trouble in self.ended for identifier in (*trouble.causes, *trouble.effects)}
         for finding in findings:

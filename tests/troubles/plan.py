@@ -5,9 +5,12 @@ import random
 
 import of_access  # noqa: F401
 import of_certificates  # noqa: F401
+import of_clients  # noqa: F401
+import of_disks  # noqa: F401
 import of_members  # noqa: F401
 import of_networks  # noqa: F401
 import of_repairs  # noqa: F401
+import of_restores  # noqa: F401
 import of_space  # noqa: F401
 import of_starts  # noqa: F401
 from trouble import KINDS

@@ -50,6 +50,8 @@ class Play:
         for trouble in sorted(self.troubles, key=lambda t: (t.takes_voter, not t.needs_others, "space" in t.uses)):
             self.world.note(f"trouble: {trouble}")
             trouble.inflict()
+        self.harmless = [trouble for trouble in self.troubles if trouble.harmless]
+        self.troubles[:] = [trouble for trouble in self.troubles if not trouble.harmless]
 
     def leaderless(self):
         return {member.name for member in self.world.members if not member.knows_leader()}
@@ -124,5 +126,7 @@ class Play:
         for member in world.members:
             if lost := await_that(f"{member.name} reads", lambda m=member: [m.missing_writes()])[0]:
                 raise Wrong("an acknowledged write was lost", f"{member.name} lacks {lost}")
+        for trouble in self.harmless:
+            trouble.check(self.operator)
         self.operator.check_members("the advice")
         self.operator.check_history("the advice")

@@ -29,6 +29,10 @@ class Trouble:
     # The operator gets no answer from the subjects. With `mute`, not even a hint of the cause.
     silences = False
     mute = False
+    # Puts fail or members differ from the first look on, so "well" cannot be excused as a lag.
+    never_well = False
+    # The cluster stays sound, so `status` must say nothing about it.
+    harmless = False
     # The words of a finding that ask for `mend`. Without them, only a printed command ends the trouble.
     advice = None
     # What the advice may give up.
@@ -60,6 +64,9 @@ class Trouble:
     def mend(self, operator):
         """Does what the words ask for. Returns the trouble that is left, if any."""
         raise NotImplementedError
+
+    def check(self, operator):
+        """Runs for a harmless trouble once the cluster is well. It raises Wrong if the product has failed."""
 
     def is_over(self):
         """Whether it has ended without `mend`."""

@@ -162,12 +162,15 @@ class Member:
             raise Refused(f"{self.name}: {text}")
         return text
 
+    def login(self):
+        """The headers that a request needs."""
+        if not self.world.has_users:
+            return {}
+        answer = self.fetch("/v3/auth/authenticate", json.dumps({"name": "root", "password": PASSWORD}))
+        return {"Authorization": json.loads(answer)["token"]}
+
     def call(self, method, **request):
-        headers = {}
-        if self.world.has_users:
-            login = self.fetch("/v3/auth/authenticate", json.dumps({"name": "root", "password": PASSWORD}))
-            headers["Authorization"] = json.loads(login)["token"]
-        return json.loads(self.fetch(f"/v3/{method}", json.dumps(request), headers))
+        return json.loads(self.fetch(f"/v3/{method}", json.dumps(request), self.login()))
 
     def serves(self):
         """Whether it answers a linearizable read."""

@@ -299,7 +299,7 @@ def losing_the_majority(settings):
         network.run(None, "ETCDCTL_ENDPOINTS=10.0.0.3:2379 etcdppctl put kept longer")
         for machine in (m1, m2):
             machine.stop(kill=True)
-        check_equal("commands to go on with one member", network.play(page["Force a new cluster from one survivor"]), 9)
+        check_equal("commands to go on with one member", network.play(page["Force a new cluster from one survivor"]), 10)
         check("the setting is used once", "FORCE" not in read(m3.settings("etcdppd")))
         check("the survivor has all keys", "longer" in network.run(None, "etcdppctl get kept"))
         for machine in (m1, m2):

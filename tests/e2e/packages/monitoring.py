@@ -82,6 +82,7 @@ CASES = {
         10,
         {"etcd_mvcc_db_total_size_in_bytes": turns(79, 81), "etcd_server_quota_backend_bytes": "100x240"},
     ),
+    "DatabaseFillingUp": (2, {"etcdpp_quota_full_in_seconds": turns(0, 3600)}),
     "ArchiveBehind": (5, {"etcdpp_archive_lag_seconds": turns(5, 90), "etcdpp_archive_interval_seconds": turns(5, 5)}),
     "ArchiveLags": (60, {"etcdpp_archive_waiting_segments": turns(0, 1)}),
     "ArchiveFails": (15, {"etcdpp_archive_failures_total": rises(10)}),

@@ -94,10 +94,13 @@ std::optional<Finding> find_split(const ClusterReport& report) {
 }
 
 void diagnose_identity(const ClusterReport& report, Findings& found) {
+  const std::size_t found_before = found.size();
   diagnose_duplicates(report, found);
   if (const auto split = find_split(report)) found.push_back(*split);
+  // Otherwise there are several member lists, and a command might change the wrong one.
+  const bool is_one_cluster = found.size() == found_before;
   for (const MemberAnswer& answer : report.members) {
-    diagnose_peer_urls(report, answer, found);
+    if (is_one_cluster) diagnose_peer_urls(report, answer, found);
     for (const std::string& flag : answer.metrics.one_time_flags)
       found.push_back({"one-time-flag",
                        {answer.subject()},
