@@ -85,6 +85,16 @@ TEST_CASE("key spans: overlaps() agrees with a search through all keys") {
   }
 }
 
+TEST_CASE("key spans: too many spans are joined, but not across directories") {
+  KeySpans spans;
+  const auto key_of = [](std::uint64_t i) { return directory_key(i % 10 * 2) + std::to_string(i); };
+  for (std::uint64_t i = 0; i < 5'000; ++i) spans.add(key_of(i));
+  spans.sort(2'000);
+  CHECK(spans.memory_bytes() <= 2'000);
+  for (std::uint64_t i = 0; i < 5'000; ++i) REQUIRE(spans.overlaps(KeyRange::single(key_of(i))));
+  for (std::uint64_t odd = 1; odd < 20; odd += 2) CHECK_FALSE(spans.overlaps(KeyRange::single(directory_key(odd))));
+}
+
 TEST_CASE("watch hub: wide revisions of any shape leave the watchers outside them synced") {
   constexpr std::uint64_t kQuiet = 40;
   for (std::uint64_t seed = 1; seed <= 60; ++seed) {
