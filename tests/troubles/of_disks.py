@@ -11,9 +11,9 @@ STRACE = shutil.which("strace")
 
 
 class HungDisk(Trouble):
-    takes_voter = silences = never_well = True
-    # The first fsync that hangs may block a thread that serves clients.
-    causes = {"disk-stalls": "", "member-hangs": "disk"}
+    takes_voter = silences = mute = never_well = True
+    # The first fsync that hangs may block the thread that accepts clients. The disk can then only be suspected.
+    causes = dict.fromkeys(("disk-stalls", "member-hangs", "member-out-of-reach", "member-not-serving"), "disk")
     effects = ("writes-stalled", *CUT_OFF)
     advice = "disk"
 

@@ -61,8 +61,9 @@ Finding out_of_reach(const MemberAnswer& answer, const std::string& sign) {
       "member-out-of-reach",
       {answer.subject()},
       fmt::format("{} is out of reach from here: {}. But {}. Check the network path from this machine to it, and its "
-                  "--listen-client-urls and --advertise-client-urls.",
-                  answer.title(), seen_from_here(answer), sign)};
+                  "--listen-client-urls and --advertise-client-urls.{}",
+                  answer.title(), seen_from_here(answer), sign,
+                  answer.obstacle == Obstacle::kSilent ? " If these are right, check whether its disk hangs." : "")};
 }
 
 Finding never_started(const ClusterReport& report, const MemberAnswer& answer) {
@@ -95,6 +96,8 @@ void diagnose_mute_member(const MemberAnswer& answer, Findings& found) {
   if (answer.metrics.starting) {
     found.push_back(not_serving(answer, answer.metrics.has_leader ? "it is catching up after its start"
                                                                   : "it waits for a quorum since its start"));
+  } else if (answer.obstacle == Obstacle::kNoGrpc && answer.metrics.wal_write_pending_seconds > 0) {
+    found.push_back(not_serving(answer, "it is waiting for its disk"));
   } else if (answer.obstacle == Obstacle::kNoGrpc) {
     found.push_back({"no-grpc",
                      {answer.subject()},
@@ -127,8 +130,9 @@ void diagnose_absence(const ClusterReport& report, Findings& found) {
       found.push_back(in_majority ? out_of_reach(answer, "the cluster has a quorum, so the member may be running")
                                   : lifeless(report, answer));
     } else if (answer.obstacle == Obstacle::kSilent && !report.shows_majority()) {
-      found.push_back(
-          not_serving(answer, seen_from_here(answer) + ", as if it were still waiting for a quorum after its start"));
+      found.push_back(not_serving(
+          answer,
+          seen_from_here(answer) + ", as if it were still waiting for a quorum after its start, or for its disk"));
     } else if (!answer.endpoint.empty() && !is_about_access(answer.obstacle)) {
       found.push_back(out_of_reach(
           answer, listener ? "it runs, and " + listener->title() + " hears it" : "its peer URL shows that it runs"));

@@ -49,7 +49,8 @@ Finding nobody_answers(const ClusterReport& report) {
   if (any(Obstacle::kUnreachable)) what += " Check the machines, the network and the firewalls.";
   if (any(Obstacle::kSilent))
     what +=
-        " A member that accepts connections may hang, or may still be waiting for a quorum after its start. Its log "
+        " A member that accepts connections may hang, for example on its disk, or may still be waiting for a quorum "
+        "after its start. Its log "
         "tells which.";
   if (any(Obstacle::kClosed)) what += " Check whether a proxy is in between, and whether it reaches a member.";
   return {"no-member-answers", endpoints, what};

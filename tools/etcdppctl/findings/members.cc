@@ -94,7 +94,11 @@ void diagnose_versions(const ClusterReport& report, Findings& found) {
                                    "The cluster is prepared for members of version " + *target +
                                        ". If you do not want to replace members by older ones, cancel that."},
                                   {report.command().word("downgrade").word("cancel")}, report.obstacle_to_changes()));
-  if (versions.size() > 1)
+  // Patch versions have the same features, and releases of etcdpp report different ones.
+  std::set<std::string> minor_versions;
+  for (const std::string& version : versions)
+    minor_versions.insert(version.substr(0, version.find('.', version.find('.') + 1)));
+  if (minor_versions.size() > 1)
     found.push_back({"versions-differ",
                      {},
                      fmt::format("The members have different versions: {}. That is allowed while you upgrade one after "

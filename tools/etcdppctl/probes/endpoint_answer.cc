@@ -1,6 +1,7 @@
 #include "endpoint_answer.h"
 
 #include <algorithm>
+#include <array>
 #include <future>
 #include <tuple>
 #include <utility>
@@ -61,6 +62,23 @@ Verdict verdict_of_call(const base::Error& error, bool of_login, bool tls, const
   return {Obstacle::kStranger, "its /metrics does not come from an etcd member"};
 }
 
+/// A hung disk can block one of a member's I/O threads, and only the metrics would tell. Connections are dealt to the
+/// threads in turn, so if the first one is silent, one of two more gets through.
+FetchedPage fetch_past_blocked_thread(const std::string& endpoint, const client::TlsOptions& tls,
+                                      std::chrono::milliseconds limit) {
+  const auto start = [&](std::chrono::milliseconds time) {
+    return std::async(std::launch::async, [&endpoint, &tls, time] { return fetch_metrics(endpoint, tls, time); });
+  };
+  auto first = start(limit);
+  if (first.wait_for(limit / 2) == std::future_status::ready) return first.get();
+  std::array further{start(limit / 2), start(limit / 2)};
+  FetchedPage page = first.get();
+  for (auto& attempt : further)
+    if (FetchedPage other = attempt.get(); page.obstacle != Obstacle::kNone && other.obstacle == Obstacle::kNone)
+      page = std::move(other);
+  return page;
+}
+
 void take_page(EndpointAnswer& answer, const FetchedPage& page) {
   if (page.obstacle != Obstacle::kNone) {
     answer.metrics_error = page.error;
@@ -115,7 +133,7 @@ EndpointAnswer ask_endpoint(client::Client& client, std::chrono::milliseconds li
   const client::Options& options = client.options();
   const std::string& endpoint = options.endpoints.front();
   const std::shared_future<FetchedPage> page =
-      std::async(std::launch::async, [&] { return fetch_metrics(endpoint, options.tls, limit); });
+      std::async(std::launch::async, [&] { return fetch_past_blocked_thread(endpoint, options.tls, limit); });
   EndpointAnswer answer;
   const bool early = page.wait_for(kHeadStartOfPage) == std::future_status::ready;
   if (early && stops_grpc_too(page.get().obstacle)) {
