@@ -251,6 +251,22 @@ TEST_CASE("defragment: begins by itself behind a compaction that has left more t
   }
 }
 
+TEST_CASE("defragment: a slow log does not hold up a copy that takes none of the disk's time") {
+  TestDirectory directory;
+  base::ManualClock clock;
+  auto backend = open_backend(test_options(directory, clock));
+  backend->commit_loop().set_copy_pace({.slice_bytes = 100'000, .log_is_slow = [] { return true; }});
+  append(*backend, 1, 1000, 1000);
+  commit_all(*backend);
+  Run run;
+  backend->defragment(run.done());
+  for (int i = 0; i < 50 && !run.outcome; ++i) {
+    REQUIRE(backend->commit_loop().step().has_value());
+    clock.advance(std::chrono::milliseconds(1));
+  }
+  CHECK((run.outcome && *run.outcome));
+}
+
 TEST_CASE("defragment: without room the copy goes, the database stays and commits come first") {
   TestDirectory directory;
   base::ManualClock clock;

@@ -51,6 +51,22 @@ class LimitedDatabase {
   rlimit before_{};
 };
 
+TEST_CASE("reserve: a full map is told apart from a full disk") {
+  TestDirectory directory;
+  base::ManualClock clock;
+  Options options = test_options(directory, clock);
+  options.map_size = 8 * kMiB;
+  const auto backend = open_backend(options);
+  backend->commit_loop().set_reserve({.least_bytes = 8 * kMiB});
+  append(*backend, 1, 10, 100);
+  commit_all(*backend);
+  CHECK(backend->commit_loop().room_left().map_is_full);
+
+  const RoomLeft on_full_disk = LimitedDatabase(8 * kMiB).write(1);
+  CHECK_FALSE(on_full_disk.grows);
+  CHECK_FALSE(on_full_disk.map_is_full);
+}
+
 TEST_CASE("reserve: when it is reached, all of it can still be written, and it fills again by itself") {
   LimitedDatabase database(41 * kMiB);
   CHECK(database.write(0).grows);

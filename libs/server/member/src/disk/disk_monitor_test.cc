@@ -59,6 +59,14 @@ TEST_CASE("disk monitor: puts are refused exactly if no two of three members hav
   }
 }
 
+TEST_CASE("disk monitor: a full address space is not blamed on the disk") {
+  MonitoredDisks disks;
+  disks.files.database = {.grows = false, .above_reserve = -1, .map_is_full = true};
+  CHECK(disks.update().own == kReserve);
+  CHECK(disks.monitor.explanation().contains("ulimit -v"));
+  CHECK_FALSE(disks.monitor.explanation().contains("disk"));
+}
+
 TEST_CASE("disk monitor: a member that is down does not count as one with space, and is no lack of space") {
   MonitoredDisks disks;
   disks.voters.reached = {1, 2};
