@@ -54,7 +54,7 @@ void Proposer::propose_own(raft::Term term, RequestField field, std::string_view
   if (field == RequestField::kLeaseRevoke && member_.auth_enabled.load(std::memory_order_acquire))
     sender = {auth::kRootUser, member_.auth_revision.load(std::memory_order_acquire)};
   const std::uint64_t id = ids_.next();
-  PendingProposal proposal = prepare(id, encode_request(field, request, {id, sender.user, sender.revision}), std::move(done), home);
+  PendingProposal proposal = prepare(id, encode_request(field, request, {id, sender.user, sender.revision, field == RequestField::kLeaseRevoke}), std::move(done), home);
   proposal.only_in_term = term;
   submit_or_refuse(std::move(proposal));
 }

@@ -57,8 +57,9 @@ base::SharedBytes encode_request(RequestField field, std::string_view request, c
                                    request.size();
   const std::size_t total = request_size + CodedOutputStream::VarintSize32(tag(header_number, kLengthDelimited)) +
                             CodedOutputStream::VarintSize32(static_cast<std::uint32_t>(head)) + head;
-  base::SharedBytes bytes(total);
+  base::SharedBytes bytes(total + (header.lease_expired ? 1 + CodedOutputStream::VarintSize64(header.id) : 0));
   auto* out = reinterpret_cast<std::uint8_t*>(bytes.mutable_data());
+  if (header.lease_expired) out = CodedOutputStream::WriteVarint64ToArray(header.id, CodedOutputStream::WriteVarint32ToArray(tag(1, 0), out));
   const auto write_head = [&](std::uint8_t* at) {
     at = CodedOutputStream::WriteVarint32ToArray(tag(header_number, kLengthDelimited), at);
     at = CodedOutputStream::WriteVarint32ToArray(static_cast<std::uint32_t>(head), at);

@@ -17,6 +17,9 @@ struct RequestHeader {
   std::uint64_t id = 0;
   std::string_view username{};
   std::uint64_t auth_revision = 0;
+  /// The leader revokes an expired lease. The entry then repeats `id` in InternalRaftRequest.ID, which etcd accepts but
+  /// never sets, so that a history can tell the expiry from a client's revocation.
+  bool lease_expired = false;
 };
 
 /// The field numbers of etcdserverpb.InternalRaftRequest.
