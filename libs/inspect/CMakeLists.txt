@@ -25,6 +25,9 @@ etcdpp_add_library(inspect
     src/database/cataloged_file.cc src/database/key_catalog.cc src/log/frames/frame_details.cc src/log/commands/log_map.cc
     src/database/file_check.cc src/start/member_files.cc src/start/start_checks.cc src/start/start_verdict.cc
     src/start/repairs.cc
+    src/log/entries/entry_times.cc src/log/changes/proofs.cc src/log/changes/swap.cc src/log/changes/stored_rows.cc
+    src/log/changes/put_candidates.cc src/log/changes/partial_store.cc src/log/changes/partial_store_plan.cc
+    src/log/changes/partial_store_write.cc src/log/commands/changes.cc
   DEPS etcdpp::base etcdpp::wal etcdpp::bolt etcdpp::backend etcdpp::mvcc etcdpp::exchange etcdpp::kubernetes
   PRIVATE_DEPS etcdpp::repair etcdpp::auth etcdpp::proto etcdpp::messages fmt::fmt $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 
@@ -35,6 +38,10 @@ etcdpp_add_test(inspect_log_test
     src/log/commands/questions_test.cc src/log/commands/salvage_test.cc src/log/commands/samples_test.cc
   DEPS etcdpp::inspect etcdpp::auth etcdpp::proto etcdpp::messages etcdpp_test_support nlohmann_json::nlohmann_json)
 etcdpp_compile_alone(src/log/commands/questions_test.cc src/log/commands/salvage_test.cc)
+
+etcdpp_add_test(inspect_changes_test
+  SOURCES src/log/entries/entry_times_test.cc src/log/changes/put_candidates_test.cc
+  DEPS etcdpp::inspect etcdpp::proto)
 
 etcdpp_add_test(inspect_database_test
   SOURCES src/database/commands_test.cc src/database/damage_test.cc src/database/lost_tree_test.cc src/database/samples_test.cc

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <etcdpp/base/crc32c.h>
+#include <etcdpp/inspect/log/changes.h>
 #include <etcdpp/inspect/log/dump.h>
 #include <etcdpp/wal/snapshot_file.h>
 #include <etcdpp/wal/wal.h>
@@ -88,7 +89,13 @@ void ask(test::FaultEnv& env, unsigned question) {
       require(inspect::log::dump(env, paths, options, {}, nowhere).value() == *verdict);
       break;
     case 3: require(inspect::log::summarise(env, paths, {}, options.style, {}, nowhere).value() == *verdict); break;
-    case 4: require(inspect::log::history(env, paths, "k", options.style, {}, nowhere).value() == *verdict); break;
+    case 4: {
+      require(inspect::log::history(env, paths, "k", options.style, {}, nowhere).value() == *verdict);
+      inspect::log::WalSource source;
+      source.parts.push_back({paths.front()});
+      require(inspect::log::print_changes(env, source, "k", options.style, {}, nowhere).value() == *verdict);
+      break;
+    }
     case 5: require(inspect::log::diff(env, "/d", "/d", options.style, {}, nowhere).has_value()); break;
     default: {
       require(inspect::log::salvage(env, paths, "/saved", options.style, {}, nowhere).has_value());

@@ -47,6 +47,7 @@ void view_request(EntryView& entry) {
     if (reader.number() == kRequestIdField && reader.is_varint()) {
       entry.request_id = reader.varint();
     } else if (reader.number() == kRequestHeaderField && reader.is_bytes()) {
+      entry.has_outer_id = entry.request_id != 0;
       view_header(reader.bytes(), entry);
     } else if (reader.number() == kV2RequestField && reader.is_bytes()) {
       return view_v2_request(is_v2_method(reader.bytes()) ? entry.data : reader.bytes(), entry);

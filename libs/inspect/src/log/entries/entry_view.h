@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include <etcdpp/base/bytes.h>
+#include <etcdpp/inspect/log/lease_end.h>
 
 #include "schema.h"
 
@@ -33,8 +34,17 @@ struct EntryView {
   /// The name of the request: "put", "conf_change", "empty", …. It is "none" if there is no request, "unknown" for a
   /// request of a later etcd, and "undecodable" if it cannot be read.
   std::string_view kind;
+  /// InternalRaftRequest.ID is set, and not only the ID in the header. etcdpp marks the expiry of a lease this way.
+  bool has_outer_id = false;
 
   bool normal() const { return type == 0; }
+  LeaseEnd lease_end() const {
+    if (kind != "lease_revoke") return LeaseEnd::kNone;
+    if (!user.empty() && user != "root") return LeaseEnd::kRevoked;
+    return has_outer_id ? LeaseEnd::kExpired : LeaseEnd::kExpiredOrRevoked;
+  }
+  /// The user, unless the entry is known to come from the leader itself.
+  base::BytesView acting_user() const { return lease_end() == LeaseEnd::kExpired ? base::BytesView() : user; }
 };
 
 /// The result is empty if the bytes are not an entry. A request that cannot be read has the kind "undecodable".

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <etcdpp/base/rfc3339.h>
 #include <etcdpp/wal/seal.h>
 
 #include "log/text/payload_text.h"
@@ -42,6 +43,13 @@ void describe_seal(const FoundFrame& frame, TreeWriter& tree) {
   tree.number("segment", std::uint64_t{seal->sequence});
   tree.number("synced-to", frame.offset);
   tree.close_object();
+}
+
+// What is known about an entry beyond its own fields.
+void describe_context(const EntryView& entry, const EntryTimes* times, TreeWriter& tree) {
+  if (entry.lease_end() != LeaseEnd::kNone && (entry.has_outer_id || !entry.user.empty())) tree.bytes("cause", cause_text(entry.lease_end()));
+  if (times == nullptr) return;
+  if (const auto bounds = times->at(entry.index)) tree.word("time", base::rfc3339(bounds->time));
 }
 
 Tone tone_of(FrameVerdict verdict) {
@@ -166,6 +174,7 @@ void FramePrinter::text_frame(const FoundFrame& frame, const std::optional<Entry
     tree.open_object("");
     decoded = describe_payload(frame.record, entry, may_show(frame, entry), tree, out);
     describe_seal(frame, tree);
+    if (entry && !frame.broken()) describe_context(*entry, options_.times, tree);
     tree.close_object();
     if (out.size() == before + 2) out.resize(before);
     if (!decoded) append_toned(out, "  payload undecodable", Tone::kBad, color);
@@ -210,6 +219,7 @@ void FramePrinter::json_frame(const FoundFrame& frame, const std::optional<Entry
       const std::size_t opened = out.size();
       decoded = describe_payload(frame.record, entry, may_show(frame, entry), tree, out);
       describe_seal(frame, tree);
+      if (entry && !frame.broken()) describe_context(*entry, options_.times, tree);
       const bool empty = out.size() == opened;
       tree.close_object();
       if (empty) out.resize(before);

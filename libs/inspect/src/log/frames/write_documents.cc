@@ -1,5 +1,6 @@
 #include "write_documents.h"
 
+#include <etcdpp/base/rfc3339.h>
 #include <etcdpp/kubernetes/yaml.h>
 
 #include "log/history/v2_keys.h"
@@ -15,6 +16,7 @@ std::string write_documents(const EntryView& entry, const DumpOptions& options) 
     document.add("index", entry.index);
     document.add("term", entry.term);
     document.add("request", entry.kind);
+    if (const auto bounds = options.times ? options.times->at(entry.index) : std::nullopt) document.add("time", base::rfc3339(bounds->time));
     if (!entry.user.empty()) document.add("user", entry.user);
     document.add("event", is_put ? "put" : "delete");
     if (operation.conditional) document.add("conditional", true);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <etcdpp/base/rfc3339.h>
 #include <etcdpp/kubernetes/yaml.h>
 #include <fmt/format.h>
 
@@ -40,7 +41,10 @@ void HistoryPrinter::json_row(const EntryView& entry, bool committed, const KeyW
   }
   if (write.version != 0) tree.number("version", write.version);
   tree.word("kind", entry.kind);
-  if (!entry.user.empty()) tree.bytes("user", entry.user);
+  if (write.time) tree.word("time", base::rfc3339(write.time->time));
+  if (write.time && write.time->not_before) tree.word("not-before", base::rfc3339(*write.time->not_before));
+  if (!entry.acting_user().empty()) tree.bytes("user", entry.user);
+  if (entry.lease_end() != LeaseEnd::kNone) tree.word("cause", cause_text(entry.lease_end()));
   tree.boolean("committed", committed);
   if (!write.refused.empty()) tree.word("refused", write.refused);
   if (!write.uncertain.empty()) tree.word("uncertain", write.uncertain);
@@ -55,7 +59,9 @@ void HistoryPrinter::json_row(const EntryView& entry, bool committed, const KeyW
 
 void HistoryPrinter::text_row(const EntryView& entry, bool committed, const KeyWrite& write) {
   std::string& text = out_.text();
+  if (rows_ == 1 && write.time) append_padded(text, "time", base::rfc3339(0).size());
   if (rows_ == 1) text += "       index    term    revision  request       write\n";
+  if (write.time) text += base::rfc3339(write.time->time);
   std::string revision = write.revision == 0 ? "-" : std::to_string(write.revision);
   if (write.revision != 0 && write.sub != 0) revision += fmt::format(".{}", write.sub);
   text += fmt::format("{:>12}{:>8}{:>12}  {:<12}  ", entry.index, entry.term, revision, entry.kind);
@@ -68,7 +74,8 @@ void HistoryPrinter::text_row(const EntryView& entry, bool committed, const KeyW
     if (write.version != 0) tree.number("version", write.version);
     if (write.lease != 0) tree.id("lease", write.lease);
   }
-  if (!entry.user.empty()) text += " by \"" + base::printable(entry.user) + "\"";
+  if (entry.lease_end() != LeaseEnd::kNone) text += std::string(": ") + cause_text(entry.lease_end());
+  if (!entry.acting_user().empty()) text += " by \"" + base::printable(entry.user) + "\"";
   if (!write.refused.empty()) text += " -- refused: " + write.refused;
   if (!write.uncertain.empty()) append_toned(text, " -- uncertain: " + write.uncertain, Tone::kWarning, style_.color);
   if (!committed) text += " -- not committed in this log";
@@ -82,7 +89,10 @@ kubernetes::Node HistoryPrinter::document(const EntryView& entry, bool committed
   out.add("term", entry.term);
   if (write.revision != 0) out.add("revision", write.revision);
   out.add("request", entry.kind);
-  if (!entry.user.empty()) out.add("user", entry.user);
+  if (write.time) out.add("time", base::rfc3339(write.time->time));
+  if (write.time && write.time->not_before) out.add("notBefore", base::rfc3339(*write.time->not_before));
+  if (!entry.acting_user().empty()) out.add("user", entry.user);
+  if (entry.lease_end() != LeaseEnd::kNone) out.add("cause", cause_text(entry.lease_end()));
   out.add("event", write.deletion ? "delete" : "put");
   if (!committed) out.add("committed", false);
   if (!write.refused.empty()) {
@@ -113,6 +123,11 @@ void HistoryPrinter::end(const HistoryEnd& end) {
     if (!replayed) tree.word("incomplete", end.not_replayed);
     if (!end.database.empty()) tree.bytes("database", end.database);
     if (!end.no_database.empty()) tree.bytes("no-database", end.no_database);
+    if (!end.notes.empty()) {
+      tree.open_list("notes");
+      for (const std::string& note : end.notes) tree.bytes("", note);
+      tree.close_list();
+    }
     tree.close_object();
     text += '\n';
     return;
@@ -129,6 +144,7 @@ void HistoryPrinter::end(const HistoryEnd& end) {
     text += "no database tells the outcome of requests: " + base::printable(end.no_database) + "\n";
     text += "rows without a mark assume that no alarm and no authentication were on, unless the log shows them\n";
   }
+  for (const std::string& note : end.notes) text += base::printable(note) + "\n";
   if (style_.yaml) comment_out(text, begin);
 }
 

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <etcdpp/kubernetes/changes.h>
 
@@ -26,6 +27,7 @@ struct KeyWrite {
   std::string refused = {};
   /// The reason why it is not known whether this write happened.
   std::string uncertain = {};
+  std::optional<TimeBounds> time = {};
 };
 
 /// What the last lines of a history say.
@@ -36,6 +38,8 @@ struct HistoryEnd {
   /// The database that was asked, or why none was.
   std::string database;
   std::string no_database;
+  /// Further sentences about what the history lacks.
+  std::vector<std::string> notes;
 };
 
 /// Writes the rows of a history as text, JSON or YAML. One owner.

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 
 #include <etcdpp/auth/checks.h>
 #include <etcdpp/auth/state.h>
@@ -14,6 +15,10 @@ namespace etcdpp::inspect::log {
 /// `auth`, and so those of every member. One owner.
 class LoggedUsers {
  public:
+  LoggedUsers() = default;
+  /// Continues from the users of a database.
+  explicit LoggedUsers(std::shared_ptr<const auth::State> state) : state_(std::move(state)) {}
+
   /// Judges the sender of the request, and applies it if it changes users or roles. The result is empty, or the reason
   /// for refusing it, as etcd logs it.
   std::string apply(const EntryView& entry, const auth::AllKeysOfLease& leases);

@@ -116,6 +116,15 @@ base::Result<std::unique_ptr<Witness>> Witness::open(base::Env& env, const LogFi
   return witness;
 }
 
+base::Result<std::unique_ptr<Witness>> Witness::open_base_snapshot(base::Env& env, const std::string& path) {
+  ETCDPP_ASSIGN(auto source, database::open_source(env, path));
+  std::unique_ptr<Witness> witness(new Witness(std::move(source), {}));
+  witness->facts_.path = path;
+  ETCDPP_TRY(witness->read_state());
+  ETCDPP_TRY(witness->read_key());
+  return witness;
+}
+
 base::Result<> Witness::read_state() {
   ETCDPP_TRY(each_intact_row(*source_, Bucket::kMeta, [&](base::BytesView key, base::BytesView value) {
     if (value.size() == 8 && key == backend::meta_key::kConsistentIndex)

@@ -38,8 +38,13 @@ class Witness {
   static base::Result<std::unique_ptr<Witness>> open(base::Env& env, const LogFiles& files, const LogCheck& check,
                                                      const EffectiveLog& log, base::BytesView key,
                                                      const LeaseKnowledge& leases);
+  /// Opens a base snapshot, which its archive has already matched with the log.
+  static base::Result<std::unique_ptr<Witness>> open_base_snapshot(base::Env& env, const std::string& path);
 
   const Facts& facts() const { return facts_; }
+  database::Source& source() { return *source_; }
+  /// The revision of the last compaction, or 0.
+  std::int64_t compacted() const { return compacted_; }
   /// Whether the leases of interest exist.
   const LeaseKnowledge& leases() const { return leases_; }
 

@@ -8,6 +8,7 @@
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/result.h>
+#include <etcdpp/inspect/log/entry_times.h>
 #include <etcdpp/inspect/log/filter.h>
 #include <etcdpp/kubernetes/value.h>
 
@@ -90,6 +91,8 @@ struct DumpOptions {
   Filter filter = {};
   /// Shows none of the frames that the log has already, only those that `follow` finds later.
   bool only_new = false;
+  /// If this is not null, each entry is shown with its time.
+  const EntryTimes* times = nullptr;
 };
 
 /// Shows every frame, and the verdict.

@@ -1,0 +1,176 @@
+// Applies the operations that a request may have executed, and reports their changes.
+
+#include <algorithm>
+
+#include "partial_store.h"
+
+namespace etcdpp::inspect::log {
+
+void PartialStore::execute() {
+  const EntryView& entry = *request_.entry;
+  const std::uint32_t kind = entry.request->number;
+  std::uint32_t what = 0;
+  if (kind == kRequestPut) what = kOpPut;
+  if (kind == kRequestDeleteRange) what = kOpDelete;
+  if (kind == kRequestTxn) what = kOpTxn;
+  if (kind == kRequestLeaseRevoke) what = kOpRevoke;
+  if (what == 0) return;
+  if (!plan(what, entry.body, 0, 0)) {
+    if (request_.doubt == nullptr && !exact_) in_.proofs.contradict();
+    return;
+  }
+
+  std::vector<Step>& steps = request_.steps;
+  if (request_.facts.after.least > revision_.most) request_.facts.writes = Answer::kYes;
+  if (request_.facts.writes == Answer::kYes) {
+    request_.doubt = nullptr;
+    if (std::ranges::all_of(steps, [&](const Step& step) { return step.branch == steps.front().branch; }))
+      for (Step& step : steps) step.branch = 0;
+  }
+  const auto doubt_about = [this](const Step& step) {
+    return step.branch != 0 ? "the outcome of a comparison is unknown" : request_.doubt;
+  };
+  const std::optional<CompareAndSwap>& swap = request_.swap;
+  if (swap && !steps.empty() && doubt_about(steps.front()) == nullptr) {
+    if (swap->expected != 0) observe(swap->key, swap->expected);
+    KeyKnowledge& known = state_of(swap->key).numbers;
+    known.version.least = std::max<std::int64_t>(known.version.least, 1);
+    if (swap->expected == 0) known = KeyKnowledge::absent();
+  }
+  for (const Step& step : steps)
+    if (doubt_about(step) == nullptr) request_.revision = request_.revision.within(step.revision);
+  for (Step& step : steps) {
+    step.revision = step.revision.within(request_.revision);
+    if (step.what == kOpPut) put(step, doubt_about(step));
+    if (step.what == kOpDelete) delete_range(step, doubt_about(step));
+    if (step.what == kOpRevoke) revoke(step, doubt_about(step));
+  }
+
+  // Whether a swap has succeeded or failed, the same swap would fail now.
+  if (!swap || request_.doubt != nullptr) return;
+  if (swap->expected <= revision_.least && swap->expected - 1 == clues_of(swap->key).outdated)
+    clues_of(swap->key).outdated = swap->expected;
+  if (swap->expected == 0 && swap->put) {
+    KeyKnowledge& known = state_of(swap->key).numbers;
+    for (Between* number : {&known.created, &known.modified, &known.version})
+      number->least = std::max<std::int64_t>(number->least, 1);
+  }
+}
+
+void PartialStore::put(const Step& step, const char* doubt) {
+  if (step.revision.empty()) {
+    if (doubt == nullptr) in_.proofs.contradict();
+    return;
+  }
+  Put write = read_put(step.body);
+  const base::BytesView value = std::exchange(write.value, {});
+  State& state = state_of(write.key);
+  State next{state.numbers.after(write, step.revision), state.value};
+  next.numbers.value.reset();
+  if (!write.ignore_value) next.value = LoggedValue{in_.log.position_of(value), value.size()};
+
+  Change change{.key = write.key, .existed = state.numbers.exists() == Answer::kYes, .executed = doubt == nullptr};
+  if (selector_ != nullptr && selector_->matches(write.key)) change.value = value_of(next);
+  if (next.numbers.lease.exact()) change.lease = next.numbers.lease.least;
+  if (next.numbers.version.exact()) change.version = next.numbers.version.least;
+  record(change, step, doubt);
+
+  if (!exact_) {
+    Clues& clues = clues_of(write.key);
+    clues.last_put = id_of(step.body);
+    clues.after_last_put = next;
+    clues.sole_deletion = {};
+    clues.puts.add(clues.last_put, step.revision, request_.swap ? request_.swap->expected : 0);
+    // With two possible puts of the key in one request, the entry alone does not identify the state.
+    if (doubt != nullptr && request_.steps.size() > 1) clues.last_put = {};
+  }
+  if (doubt == nullptr && !write.ignore_lease) detach(write.key, state);
+  if (write.lease != 0) lease_of(write.lease).keys.emplace(write.key);
+  if (write.lease != 0 && doubt == nullptr) assume_lease(write.lease);
+  if (doubt != nullptr) {
+    if (state.numbers.exists() != Answer::kNo && !write.ignore_value) next.value = std::monostate();
+    next.numbers = next.numbers.or_else(state.numbers);
+  }
+  state = std::move(next);
+}
+
+void PartialStore::delete_range(const Step& step, const char* doubt) {
+  constexpr std::size_t kMaxClearedRanges = 64;
+  const Range range = read_range(step.body, true);
+  const bool has_unknown_keys = !range.end.empty() && range.includes(range.key) && !knows_all_in(range.key, range.end);
+  if (has_unknown_keys && !step.revision.empty()) {
+    record({.key = range.key, .range_end = range.end, .deletion = true, .executed = doubt == nullptr}, step,
+           "the range may also have had keys from before the WAL begins");
+  }
+  for (const base::Bytes& key : keys_in(range.key, range.end)) erase(key, step, doubt);
+  if (has_unknown_keys && doubt == nullptr && cleared_.size() < kMaxClearedRanges)
+    cleared_.emplace_back(range.key, range.end);
+}
+
+void PartialStore::revoke(const Step& step, const char* doubt) {
+  const std::uint64_t id = number_field(step.body, 1);
+  Lease& lease = lease_of(id);
+  if (lease.exists != Answer::kNo && complete_since_ == 0 && !step.revision.empty()) {
+    ++revocations_;
+    request_.writes = Answer::kMaybe;
+    request_.sub_revision.reset();
+  }
+  for (const base::Bytes& key : std::vector<base::Bytes>(lease.keys.begin(), lease.keys.end())) {
+    const Between attached = state_of(key).numbers.lease;
+    if (attached.holds(static_cast<std::int64_t>(id)))
+      erase(key, step, attached.exact() ? doubt : "the key may not have had this lease");
+  }
+  lease.exists = std::min(lease.exists, doubt == nullptr ? Answer::kNo : Answer::kMaybe);
+  if (doubt == nullptr) lease.keys.clear();
+  if (exact_) leases_.erase(id);
+}
+
+void PartialStore::erase(base::BytesView key, const Step& step, const char* doubt) {
+  State& state = state_of(key);
+  const bool is_only_write = request_.facts.writes == Answer::kYes && request_.steps.size() == 1 &&
+                             step.what == kOpDelete && read_range(step.body, true).end.empty();
+  const bool existed = state.numbers.exists() == Answer::kYes || is_only_write;
+  if (step.revision.empty()) {
+    if (doubt != nullptr) return;
+    if (existed) in_.proofs.contradict();
+  } else if (state.numbers.exists() != Answer::kNo) {
+    Change change{.key = key, .deletion = true, .existed = existed, .executed = doubt == nullptr};
+    if (step.what == kOpRevoke) change.lease = static_cast<std::int64_t>(number_field(step.body, 1));
+    record(change, step, doubt != nullptr || existed ? doubt : "the key may not have existed");
+  }
+  if (!exact_) {
+    Clues& clues = clues_of(key);
+    clues.last_put = {};
+    clues.sole_deletion = existed && doubt != nullptr ? id_of(step.body) : OperationId();
+  }
+  if (doubt != nullptr) {
+    state.numbers = state.numbers.or_else(KeyKnowledge::absent());
+    return;
+  }
+  detach(key, state);
+  state = State{KeyKnowledge::absent()};
+  if (knows_all_in(key, {})) keys_.erase(keys_.find(key));
+}
+
+void PartialStore::detach(base::BytesView key, const State& state) {
+  const Between& lease = state.numbers.lease;
+  if (lease.exact() && lease.least != 0) lease_of(static_cast<std::uint64_t>(lease.least)).keys.erase(base::Bytes(key));
+}
+
+void PartialStore::record(Change change, const Step& step, const char* doubt) {
+  request_.writes = std::max(request_.writes, doubt == nullptr ? Answer::kYes : Answer::kMaybe);
+  if (doubt != nullptr) request_.sub_revision.reset();
+  if (request_.sub_revision) change.sub_revision = (*request_.sub_revision)++;
+  if (selector_ == nullptr) return;
+  const Operation range{Operation::What::kDelete, change.key, change.range_end};
+  if (selector_->prefix ? !range.touches_prefix(selector_->key)
+                        : !range.range_end.empty() || range.key != selector_->key)
+    return;
+  change.min_revision = step.revision.least;
+  change.max_revision = step.revision.most;
+  if (doubt != nullptr) change.uncertain = doubt;
+  change.in_database = before_database() && step.revision.least > in_.database->witness().compacted();
+  report_(change);
+}
+
+}  // namespace etcdpp::inspect::log

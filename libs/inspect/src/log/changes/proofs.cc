@@ -1,0 +1,62 @@
+#include "proofs.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace etcdpp::inspect::log {
+
+Between Proofs::bound(std::uint64_t index, Between after) {
+  if (!covers(index)) return after;
+  Between& known = facts_[index - before_].after;
+  after = after.within(known);
+  if (after.empty()) {
+    contradict();
+  } else if (after.least != known.least || after.most != known.most) {
+    known = after;
+    learned_ = true;
+  }
+  return known;
+}
+
+void Proofs::set_writes(std::uint64_t index, Answer writes) {
+  if (!covers(index) || writes == Answer::kMaybe) return;
+  const Answer known = std::exchange(facts_[index - before_].writes, writes);
+  if (known == Answer::kMaybe) learned_ = true;
+  if (known != Answer::kMaybe && known != writes) contradict();
+}
+
+void Proofs::prove(OperationId operation, Between revision) {
+  if (!covers(operation.index)) return;
+  bound(operation.index, revision);
+  set_writes(operation.index, Answer::kYes);
+  if (std::exchange(facts_[operation.index - before_].executed, operation.offset) == 0) learned_ = true;
+}
+
+void Proofs::disprove(OperationId operation) {
+  if (!covers(operation.index) || of(operation.index).skipped != 0) return;
+  facts_[operation.index - before_].skipped = operation.offset;
+  learned_ = true;
+}
+
+void Proofs::claim(OperationId operation, std::int64_t revision) {
+  if (!covers(operation.index)) return;
+  facts_[operation.index - before_].claimant = operation.offset;
+  facts_[operation.index - before_].claimed = revision;
+}
+
+bool Proofs::propagate() {
+  std::int64_t writes_so_far = std::ranges::count(facts_, Answer::kYes, &Facts::writes);
+  for (std::size_t i = facts_.size() - 1; i > 0; --i) {
+    const Facts& facts = facts_[i];
+    if (facts.after.most != Between::kLargest) bound_initial_revision(facts.after.most - writes_so_far);
+    if (facts.writes == Answer::kYes) --writes_so_far;
+    if (facts.claimed > max_initial_revision()) prove({before_ + i, facts.claimant}, Between::exactly(facts.claimed));
+    Between previous = facts.after;
+    if (facts.writes != Answer::kNo) --previous.least;
+    if (facts.writes == Answer::kYes && previous.most != Between::kLargest) --previous.most;
+    bound(before_ + i - 1, previous);
+  }
+  return std::exchange(learned_, false);
+}
+
+}  // namespace etcdpp::inspect::log
