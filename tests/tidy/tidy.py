@@ -41,6 +41,7 @@ ROOMS = {
     "packing": {"base"},
     "objects": {"base", "net", "packing"},
     "archive": {"base", "raft", "proto", "wal", "bolt", "backend", "mvcc", "exchange", "packing", "objects"},
+    "history": {"base", "config", "wal", "inspect", "packing", "objects", "archive"},
     "gateway": {"base", "proto", "net"},
     "relay": {"base", "net"},
     "proxy": {"base", "proto", "net"},

@@ -1,6 +1,6 @@
-add_library(etcdpp_waldump STATIC flags.cc terminal.cc)
+add_library(etcdpp_waldump STATIC flags.cc terminal.cc archives.cc)
 target_include_directories(etcdpp_waldump PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
-target_link_libraries(etcdpp_waldump PUBLIC etcdpp::inspect PRIVATE etcdpp_options CLI11::CLI11 etcdpp_release)
+target_link_libraries(etcdpp_waldump PUBLIC etcdpp::inspect etcdpp::history PRIVATE etcdpp_options CLI11::CLI11 etcdpp_release)
 
 etcdpp_add_packaged_tool(waldump SOURCES main.cc DEPS etcdpp_waldump)
 

@@ -1,9 +1,12 @@
 #include "flags.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cstdio>
 
 #include <CLI/CLI.hpp>
+
+#include <etcdpp/inspect/log/log_map.h>
 
 #include "release.h"
 
@@ -39,6 +42,7 @@ Examples:
   waldump --verify /var/lib/etcd                checks the log, and names the first damage
   waldump --summary /var/lib/etcd               what the log consists of
   waldump --history /app/config /var/lib/etcd   every write to a key, with its revision
+  waldump --history /app/config --since 2h --identity backup.key s3://backups/etcd   the same from an archive, with times
   waldump --diff /backup/m2 /var/lib/etcd       where the logs of two members differ
   waldump --salvage /tmp/saved /var/lib/etcd    writes everything readable into a new log
   waldump --history /registry/deployments/shop/web -o yaml /var/lib/etcd   what each request changed in an object of Kubernetes
@@ -46,7 +50,7 @@ Examples:
   waldump -o json /var/lib/etcd | jq 'select(.payload.kind == "put")'
   source <(waldump completion bash)
 
-Only --salvage writes files, into a new directory. A running member is not disturbed.
+Only --salvage writes files, into a new directory; an archive is unpacked in TMPDIR. A running member is not disturbed.
 Bytes that could control a terminal are shown as \xNN. Passwords and tokens are never shown.)";
 
 // The flags whose text is parsed later.
@@ -65,6 +69,9 @@ struct Texts {
   std::string diff;
   std::string salvage;
   std::string wal_dir;
+  std::string since;
+  std::string until;
+  etcdpp::history::FetchOptions archive;
   std::string format = "text";
   std::string color = "auto";
   bool verify = false;
@@ -145,6 +152,29 @@ void choose_question(const CLI::App& app, const Texts& texts, Request& request) 
   request.argument = request.question == Question::kDiff ? texts.diff : texts.salvage;
 }
 
+// Decides whether the path is read as an archive.
+void choose_archive(const CLI::App& app, const Texts& texts, Request& request) {
+  const auto given = [&app](const char* flag, const std::string& text) { return app.count(flag) > 0 ? std::optional(text) : std::nullopt; };
+  const auto range = history::parse_time_range(given("--since", texts.since), given("--until", texts.until));
+  if (!range) throw UsageError{range.error().context};
+  // A chapter of format 1 is also a plain WAL directory.
+  const auto is_archive = [&](const std::string& path) {
+    const bool is_plain = !objects::is_in_bucket(path) && inspect::log::LogMap::exists(base::posix_env(), path);
+    return history::is_archive(path) && (range->is_set() || !is_plain);
+  };
+  if (std::ranges::none_of(request.paths, is_archive)) {
+    if (range->is_set()) throw UsageError{"--since and --until need an archive, because a WAL records no times"};
+    for (const char* flag : {"--identity", "--timeline", "--include-deleted"})
+      if (app.count(flag) > 0) throw UsageError{std::string(flag) + " needs an archive"};
+    return;
+  }
+  if (request.paths.size() > 1) throw UsageError{"an archive must be the only PATH"};
+  if (request.options.follow || request.question == Question::kVerify || request.question == Question::kDiff || request.question == Question::kSalvage)
+    throw UsageError{"--follow, --verify, --diff and --salvage need a member's WAL; `etcdppctl archive verify` checks an archive"};
+  request.archive = texts.archive;
+  request.archive->range = *range;
+}
+
 // An empty value usually comes from a variable that is not set. It must not pass for a flag that was not given.
 void refuse_empty_values(const CLI::App& app) {
   for (const char* flag : {"--index", "--term", "--size", "--type", "--kind", "--last", "--wal-dir", "--diff", "--salvage"})
@@ -171,7 +201,7 @@ std::vector<base::CompletedFlag> flag_words(const CLI::App& app) {
     words.help = option->get_description();
     if (!option->get_snames().empty()) words.letter = option->get_snames().front().front();
     words.takes_value = option->get_expected_max() > 0;
-    words.takes_path = words.name == "--diff" || words.name == "--salvage" || words.name == "--wal-dir";
+    words.takes_path = words.name == "--diff" || words.name == "--salvage" || words.name == "--wal-dir" || words.name == "--identity";
     if (words.name == "--output") words.values = {"text", "json", "yaml"};
     if (words.name == "--color") words.values = {"auto", "always", "never"};
     if (words.name == "--type") words.values = {"metadata", "entry", "state", "crc", "snapshot", "normal", "conf_change", "conf_change_v2"};
@@ -192,7 +222,7 @@ Parsed parse_command_line(int argc, char** argv) {
   CLI::App app("Shows the contents of a write-ahead log of etcd or etcdpp, even if it is damaged, and checks it. Read-only.", "waldump");
   app.set_version_flag("--version", std::string("waldump version: ") + release());
   app.get_formatter()->column_width(34);
-  app.add_option("PATH", request.paths, "data directories, log directories or single segments");
+  app.add_option("PATH", request.paths, "data directories, log directories, single segments, or an archive (directory or s3://)");
   app.add_option("--wal-dir", texts.wal_dir, "a log directory, as for etcd's --wal-dir; the same as a PATH")->type_name("DIR");
 
   const char* frames = "Frames";
@@ -218,6 +248,13 @@ Parsed parse_command_line(int argc, char** argv) {
   app.add_option("--lease", texts.lease, "lease id in hexadecimal, as it is printed")->type_name("ID")->group(filters);
   app.add_option("--user", texts.user, "user who sent the request")->type_name("NAME")->group(filters);
   app.add_option("--size", texts.size, "size of an entry's data in bytes")->type_name("RANGE")->group(filters);
+
+  const char* archives = "Archives";
+  app.add_option("--since", texts.since, "only entries from this time on (2026-03-01T12:00:00Z), or from so long ago (10m)")->type_name("TIME")->group(archives);
+  app.add_option("--until", texts.until, "only entries up to this time")->type_name("TIME")->group(archives);
+  app.add_option("--identity", texts.archive.identity_files, "file with the private age key that decrypts the archive")->type_name("FILE")->allow_extra_args(false)->group(archives);
+  app.add_option("--timeline", texts.archive.timeline, "ID of the timeline to use if the archive has several")->type_name("ID")->group(archives);
+  app.add_flag("--include-deleted", texts.archive.store.include_deleted, "in a bucket with versioning, also use deleted objects")->group(archives);
 
   const char* questions = "Questions (only one at a time)";
   app.add_flag("--verify", texts.verify, "check segments, checksums, order, hard states and snapshot markers")->disable_flag_override()->group(questions);
@@ -252,6 +289,7 @@ Parsed parse_command_line(int argc, char** argv) {
     fill_filter(app, texts, options.filter);
     choose_question(app, texts, request);
     check_style(app, texts, request);
+    choose_archive(app, texts, request);
   } catch (const CLI::ParseError& error) {
     parsed.exit_code = app.exit(error) == 0 ? 0 : 2;
     return parsed;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <etcdpp/base/completion.h>
+#include <etcdpp/history/archived_wal.h>
 #include <etcdpp/inspect/log/dump.h>
 
 namespace etcdpp::waldump {
@@ -22,6 +23,8 @@ struct Request {
   std::string history_key;
   /// The second log for --diff, the directory for --salvage, or the shell for `completion`.
   std::string argument;
+  /// It is set if the only path is an archive.
+  std::optional<history::FetchOptions> archive;
 };
 
 struct Parsed {

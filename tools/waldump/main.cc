@@ -13,6 +13,7 @@
 #include <etcdpp/inspect/running_member.h>
 #include <etcdpp/inspect/start_verdict.h>
 
+#include "archives.h"
 #include "flags.h"
 #include "terminal.h"
 
@@ -42,6 +43,15 @@ base::Result<inspect::log::Ending> answer(const waldump::Request& request, const
     case Question::kCompletion: break;
   }
   return inspect::log::dump(env, request.paths, options, hooks, sink);
+}
+
+base::Result<inspect::log::Ending> answer_from_archive(waldump::Request request, const inspect::log::DumpHooks& hooks, const inspect::log::Sink& sink, base::ProgressBar& bar) {
+  history::ArchivedWal archive;
+  ETCDPP_TRY(waldump::fetch_archive(request, archive, bar));
+  bar.begin("reading", 0);
+  const inspect::log::Style& style = request.options.style;
+  if (request.question == Question::kHistory) return inspect::log::print_changes(base::posix_env(), archive.source, request.history_key, style, hooks, sink);
+  return answer(request, hooks, [&](std::string_view text) { return sink(waldump::with_archive_address(std::string(text), archive, style.json)); });
 }
 
 // Says what a start would make of each data directory. Returns whether a log has lost synced records.
@@ -86,10 +96,11 @@ int run(int argc, char** argv, base::StandardOutput& output) {
     bar.clear();
     return waldump::wait_for_more(kFollow);
   };
-  const auto ending = answer(request, hooks, [&](std::string_view bytes) { return output.write(bytes); });
+  const inspect::log::Sink sink = [&](std::string_view bytes) { return output.write(bytes); };
+  const auto ending = request.archive ? answer_from_archive(request, hooks, sink, bar) : answer(request, hooks, sink);
   bar.clear();
   if (!ending) std::fprintf(stderr, "waldump: %s\n", base::printable(ending.error().message()).c_str());
-  const bool log_damaged = tell_start_verdicts(request, bar);
+  const bool log_damaged = !request.archive && tell_start_verdicts(request, bar);
   if (!ending) return 1;
   // A log that has lost whole records at its end looks intact by itself.
   const bool looks_intact = request.question == Question::kVerify && *ending == inspect::log::Ending::kIntact;

@@ -325,6 +325,22 @@ base::Result<std::vector<std::string>> Reader::fetch(Catalog& catalog, Span span
   return directories;
 }
 
+base::Result<std::vector<TimeRecord>> Reader::time_records(Catalog& catalog, const std::vector<Item>& chunks,
+                                                           const std::string& scratch) {
+  std::vector<TimeRecord> records;
+  Transfer transfer(*this, catalog, scratch);
+  const auto add_records = [&](const Item& chunk, const FetchedObject& fetched) -> base::Result<bool> {
+    // A chunk that was merged since the listing stays in the catalog, so that fetch() looks for its replacement.
+    if (!fetched.status && fetched.status.error().code == objects::Errc::kNotFound) return true;
+    ETCDPP_TRY(transfer.accept(chunk, fetched));
+    for (const wal::Moment& moment : fetched.moments) records.push_back({chunk.member_id, moment});
+    return true;
+  };
+  progress_.begin("fetching time records", 0);
+  ETCDPP_TRY(transfer.fetch_each(chunks, add_records));
+  return records;
+}
+
 base::Result<> Reader::check_all(Catalog& catalog, const std::string& scratch) {
   std::uint64_t total = 0;
   for (const Item& item : catalog.items) total += item.stored_bytes;

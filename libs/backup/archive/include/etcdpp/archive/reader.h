@@ -50,6 +50,10 @@ class Reader {
   /// starts after each gap in the WAL. A gap is not an error: the caller finds it in the catalog afterwards.
   base::Result<std::vector<std::string>> fetch(Catalog& catalog, Span span, const std::string& scratch);
 
+  /// Downloads WAL chunks, and returns their time records.
+  base::Result<std::vector<TimeRecord>> time_records(Catalog& catalog, const std::vector<Item>& chunks,
+                                                     const std::string& scratch);
+
   /// Downloads and verifies every object.
   base::Result<> check_all(Catalog& catalog, const std::string& scratch);
 
