@@ -27,7 +27,7 @@ set(modules
   plot.js cluster_view.js clients_view.js files_view.js
   timeline.js lines.js difference.js key_panel.js keys_view.js
   treemap.js space_view.js
-  log_map.js frame_panel.js log_view.js
+  log_map.js frame_panel.js log_view.js history_view.js
   start_verdicts.js keyboard.js main.js)
 list(JOIN modules "," module_names)
 list(TRANSFORM modules PREPEND page/)
@@ -41,6 +41,7 @@ etcdpp_add_library(console
   SOURCES
     src/answer.cc src/key_lists.cc src/key_store.cc src/key_story.cc src/readable.cc src/space.cc src/page.cc src/web_server.cc
     src/cluster_readings.cc src/console.cc src/database_facts.cc src/logs.cc src/report.cc src/deleted_prefixes.cc
+    src/changes.cc
     "${page_text}"
   DEPS etcdpp::base etcdpp::mvcc etcdpp::kubernetes
   PRIVATE_DEPS etcdpp::inspect etcdpp::net nlohmann_json::nlohmann_json)

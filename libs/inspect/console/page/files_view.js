@@ -71,6 +71,10 @@ function databaseFacts({ meta, members, alarm }) {
  * @param {number} source
  */
 function pathCard(path, source) {
+  if (path.archive) {
+    const open = h("a", { href: link("history", { source }) }, "Show the history of this archive");
+    return h("section.card.stack.path", {}, h("h2", {}, path.name), h("p", {}, open));
+  }
   const [facts, check, log] = [new Pane("div.stack"), new Pane(), new Pane("div.stack")];
   if (path.database) {
     void facts.show({ source }, async (ask) => databaseFacts(await ask("database", { source })));

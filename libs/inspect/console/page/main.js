@@ -6,6 +6,7 @@ import { clusterView } from "./cluster_view.js";
 import { button, fill, h } from "./dom.js";
 import { filesView } from "./files_view.js";
 import { count } from "./format.js";
+import { historyView } from "./history_view.js";
 import { listenToKeyboard } from "./keyboard.js";
 import { keysView } from "./keys_view.js";
 import { logView } from "./log_view.js";
@@ -64,6 +65,8 @@ function start(about) {
     ["Log", logView],
   ];
   if (about.live) all.push(["Clients", clientsView]);
+  if (about.sources.every((each) => each.archive)) all.length = 0;
+  if (!isReport && about.sources.some((each) => each.log || each.archive)) all.push(["History", historyView]);
   const views = all
     .map(([title, view], position) => {
       const name = title.toLowerCase();

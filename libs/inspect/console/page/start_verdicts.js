@@ -15,7 +15,8 @@ function startVerdict({ tone, headline, remarks }, name) {
 
 /** @param {About} about */
 export function startVerdicts({ sources }) {
-  const panes = sources.map(({ name }, source) => {
+  const panes = sources.map(({ name, archive }, source) => {
+    if (archive) return null;
     const pane = new Pane();
     void pane.show({ source }, async (ask) => startVerdict(await ask("start", { source }), sources[1] ? name : ""));
     return pane.element;

@@ -26,6 +26,8 @@ interface Answers {
   start: Start;
   database: Database;
   check: Check;
+  /** prefix, user, deletions, since and until in milliseconds, and end: the number of the newest change to show */
+  history: WalHistory;
   /** prefix, search, rev, skip, and list: "deleted" or "changes" */
   keys: KeyList;
   /** key, at, against */
@@ -48,7 +50,7 @@ interface About {
   live: boolean;
   prefix: string;
   time: number;
-  sources: { name: string; database: boolean; log: boolean }[];
+  sources: { name: string; database: boolean; log: boolean; archive: boolean }[];
 }
 
 interface Finding {
@@ -268,6 +270,28 @@ interface Parting {
   b: number;
   parts?: number;
   texts: string[];
+}
+interface WalHistory {
+  rows: WalChange[];
+  total: number;
+  pageSize: number;
+  notes: string[];
+}
+interface WalChange {
+  key: string;
+  rangeEnd?: string;
+  event: "created" | "modified" | "put" | "deleted";
+  index: number;
+  /** 0 if it is unknown */
+  revision: number;
+  user: string;
+  cause: string;
+  uncertain: string;
+  lease?: string;
+  time?: number;
+  notBefore?: number;
+  value?: string;
+  bytes?: number;
 }
 interface Frames {
   segment: number;

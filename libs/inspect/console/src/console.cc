@@ -10,6 +10,7 @@
 
 #include <etcdpp/inspect/database/source.h>
 
+#include "changes.h"
 #include "cluster_readings.h"
 #include "database_facts.h"
 #include "job.h"
@@ -29,6 +30,7 @@ struct Shown {
   std::string path;
   bool has_database = false;
   bool has_log = false;
+  const inspect::log::WalSource* archive = nullptr;
   std::optional<Job<KeyStore>> keys{};
   std::optional<Job<LogMap>> log{};
   std::optional<Job<Json>> start{}, facts{}, check{};
@@ -83,6 +85,10 @@ class Console::Answers {
   base::Result<> add_path(const std::string& path) {
     Shown& added = shown_.emplace_back();
     added.path = path;
+    if (const auto archive = subject_.archives.find(path); archive != subject_.archives.end()) {
+      added.archive = archive->second;
+      return {};
+    }
     added.has_log = env_.exists(path) && LogMap::exists(env_, path);
     const auto file = inspect::database::find_database(env_, path);
     if (!file) return added.has_log ? base::Result<>() : file.error();
@@ -105,6 +111,8 @@ class Console::Answers {
     if (std::cmp_greater_equal(source, shown_.size())) return refusal("There is no path with this number.");
     Shown& shown = shown_[static_cast<std::size_t>(source)];
 
+    if (what == "history") return history_of(shown, question);
+    if (shown.archive != nullptr) return refusal("An archive has only a history.");
     if (what == "start" && !readings_) return start_of(shown).answer(as_it_is);
     if (what == "log" || what == "frames") {
       if (!shown.log) return refusal("There is no log here.");
@@ -132,6 +140,7 @@ class Console::Answers {
     for (const Shown& each : shown_) {
       sources.push_back({{"name", readable_line(readings_ ? subject_.title : each.path)},
                          {"database", each.has_database},
+                         {"archive", each.archive != nullptr},
                          {"log", each.has_log}});
     }
     return {{"live", readings_.has_value()},
@@ -189,6 +198,21 @@ class Console::Answers {
     });
   }
 
+  Answer history_of(const Shown& shown, const Question& question) {
+    constexpr std::size_t kMaxHistories = 16;
+    if (!shown.has_log && shown.archive == nullptr) return refusal("There is no WAL here.");
+    if (!histories_.contains(question.parameters) && histories_.size() == kMaxHistories &&
+        std::erase_if(histories_, [](const auto& each) { return each.second.done(); }) == 0)
+      return Json{{"pending", "waiting for other searches"}};
+    const auto read = [this, &shown, question](base::ProgressBar& bar) {
+      const std::scoped_lock turn(much_memory_);
+      inspect::log::WalSource files;
+      files.parts.push_back({shown.path});
+      return list_changes(env_, shown.archive != nullptr ? *shown.archive : files, subject_, question, bar);
+    };
+    return histories_.try_emplace(question.parameters, "reading the history", read).first->second.answer(as_it_is);
+  }
+
   Answer partings() {
     if (!partings_) {
       std::vector<std::string> paths;
@@ -209,6 +233,7 @@ class Console::Answers {
   std::optional<ClusterReadings> readings_;
   std::deque<Shown> shown_;
   std::optional<Job<Json>> partings_;
+  std::map<decltype(Question::parameters), Job<Json>> histories_;
 };
 
 Console::Console(std::unique_ptr<Answers> answers) : answers_(std::move(answers)) {}

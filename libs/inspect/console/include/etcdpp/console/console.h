@@ -14,6 +14,10 @@
 #include <etcdpp/console/live_cluster.h>
 #include <etcdpp/kubernetes/layout.h>
 
+namespace etcdpp::inspect::log {
+struct WalSource;
+}  // namespace etcdpp::inspect::log
+
 namespace etcdpp::console {
 
 /// What a console shows: a running cluster, or files.
@@ -33,6 +37,8 @@ struct Subject {
   std::function<base::Result<>(const Work&)> in_scratch{};
   /// The beginning of the commands that the page shows: etcdppctl, with the flags that name the cluster.
   base::ShellCommand command{"etcdppctl"};
+  /// What was fetched for those `paths` that are archives. It must outlive the console.
+  std::map<std::string, const inspect::log::WalSource*> archives{};
 };
 
 /// One question of the page. page/types.d.ts lists the questions with their answers.
