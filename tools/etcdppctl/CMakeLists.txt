@@ -39,7 +39,8 @@ target_sources(etcdpp_ctl PRIVATE
   stores/packed_save.cc stores/snapshot_place.cc stores/unpacked_snapshot.cc system/cancellation.cc
   stores/past_fetch.cc stores/past_search.cc stores/past_sources.cc findings/archives.cc
   commands/files/archive_commands.cc commands/files/archive_verify_command.cc stores/high_water_mark.cc)
-target_link_libraries(etcdpp_ctl PRIVATE etcdpp::archive etcdpp::objects)
+target_link_libraries(etcdpp_ctl PRIVATE etcdpp::archive etcdpp::objects etcdpp::history)
+target_sources(etcdpp_ctl PRIVATE commands/keys/wal_history.cc stores/history_flags.cc undelete/wal_source.cc)
 target_sources(etcdpp_ctl PRIVATE
   findings/absence.cc findings/access.cc findings/certificates.cc findings/clocks.cc findings/disks.cc
   findings/endpoints.cc findings/findings.cc findings/keys.cc findings/leadership.cc findings/links.cc

@@ -13,7 +13,7 @@ constexpr const char* kOlderSource = "--from reads an older snapshot, an archive
 bool has_vanished(const base::Bytes& key, const Life& life, const Present& present) {
   const auto now = present.find(key);
   return !life.terminating &&
-         (now == present.end() || now->second.created != life.created || now->second.object.terminating);
+         (now == present.end() || !life.continues_as(now->second.created) || now->second.object.terminating);
 }
 
 std::string older_file_remark(const Span& span) {
@@ -25,7 +25,8 @@ Choice last_deletion(const Past& past, const Span& span, const Present& present)
   Choice choice;
   for (const auto& [key, life] : past.living())
     if (span.from_file && has_vanished(key, life, present)) choice.wanted.emplace(key, life);
-  const bool after_source = !choice.wanted.empty();
+  const bool after_source =
+      std::ranges::any_of(choice.wanted, [](const auto& each) { return each.second.uncertain_value.empty(); });
   if (after_source) choice.remarks.push_back(older_file_remark(span));
   if (after_source && !past.wish().all) return choice;
   const std::int64_t before = past.wish().all ? 0 : past.before_last_deletion();

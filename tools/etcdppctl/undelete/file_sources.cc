@@ -43,30 +43,10 @@ class ReplayedChanges final : public mvcc::CommitObserver {
 };
 
 /// Reads a database that is sound.
-base::Result<Span> read_rows(const std::string& path, const Workplace& place, Past& past) {
+base::Result<Span> read_file_rows(const std::string& path, const Workplace& place, Past& past) {
   ETCDPP_ASSIGN(const auto file, database::open_source(place.env, path));
-  Span span{.oldest = 0, .newest = 1, .from_file = true};
-  ETCDPP_TRY(file->scan(database::Bucket::kMeta, [&](const database::Row& row) -> base::Result<> {
-    const bool is_mark = row.key == mvcc::kScheduledCompactRevKey || row.key == mvcc::kFinishedCompactRevKey;
-    if (const auto mark = mvcc::decode_row_key(row.value); is_mark && mark)
-      span.oldest = std::max(span.oldest, mark->revision.main);
-    return {};
-  }));
-  span.newest = std::max(span.newest, span.oldest);
   file->show(place.progress, "reading " + base::printable(path));
-  ETCDPP_TRY(file->scan(database::Bucket::kKey, [&](const database::Row& row) -> base::Result<> {
-    const auto at = mvcc::decode_row_key(row.key);
-    const auto kv = mvcc::decode_key_value(row.value);
-    if (!row.intact || !at || !kv)
-      return base::Error(std::make_error_code(std::errc::io_error), path + " has changed while it was read");
-    span.newest = std::max(span.newest, at->revision.main);
-    // `snapshot restore --bump-revision` writes a row without a key.
-    if (kv->key.empty()) return {};
-    if (at->tombstone) past.erase(kv->key, at->revision.main);
-    if (!at->tombstone) past.put(*kv);
-    return {};
-  }));
-  return span;
+  return read_rows(*file, past);
 }
 
 /// Reads a database in any state.
@@ -87,7 +67,7 @@ base::Result<Reading> read_database(const std::string& path, const Workplace& pl
   }
   if (const auto rest = database::find_log_rest(place.env, path); rest && !rest->shortfall().empty())
     reading.doubts.push_back("The last writes may be missing: " + rest->shortfall() + ".");
-  ETCDPP_ASSIGN(reading.span, read_rows(sound, place, past));
+  ETCDPP_ASSIGN(reading.span, read_file_rows(sound, place, past));
   return reading;
 }
 
@@ -98,7 +78,7 @@ base::Result<Span> read_way(const recovery::History& history, const recovery::Wa
       way.database ? history.members[way.database->member].databases[way.database->database].path : "";
   Span span{.oldest = 0, .newest = 1, .from_file = true};
   if (way.database) {
-    ETCDPP_ASSIGN(span, read_rows(path, place, past));
+    ETCDPP_ASSIGN(span, read_file_rows(path, place, past));
   }
   const auto is_far_enough = [&] { return past.wish().revision > 0 && span.newest >= past.wish().revision; };
   if (way.parts.empty() || is_far_enough()) return span;
@@ -165,6 +145,30 @@ base::Result<std::vector<Source>> way_sources(const std::vector<std::string>& pa
 }
 
 }  // namespace
+
+base::Result<Span> read_rows(database::Source& file, Past& past) {
+  Span span{.oldest = 0, .newest = 1, .from_file = true};
+  ETCDPP_TRY(file.scan(database::Bucket::kMeta, [&](const database::Row& row) -> base::Result<> {
+    const bool is_mark = row.key == mvcc::kScheduledCompactRevKey || row.key == mvcc::kFinishedCompactRevKey;
+    if (const auto mark = mvcc::decode_row_key(row.value); is_mark && mark)
+      span.oldest = std::max(span.oldest, mark->revision.main);
+    return {};
+  }));
+  span.newest = std::max(span.newest, span.oldest);
+  ETCDPP_TRY(file.scan(database::Bucket::kKey, [&](const database::Row& row) -> base::Result<> {
+    const auto at = mvcc::decode_row_key(row.key);
+    const auto kv = mvcc::decode_key_value(row.value);
+    if (!row.intact || !at || !kv)
+      return base::Error(std::make_error_code(std::errc::io_error), file.path() + " has changed while it was read");
+    span.newest = std::max(span.newest, at->revision.main);
+    // `snapshot restore --bump-revision` writes a row without a key.
+    if (kv->key.empty()) return {};
+    if (at->tombstone) past.erase(kv->key, at->revision.main);
+    if (!at->tombstone) past.put(*kv);
+    return {};
+  }));
+  return span;
+}
 
 base::Result<std::vector<Source>> file_sources(const std::vector<std::string>& paths, const Wish& wish,
                                                const Workplace& place) {

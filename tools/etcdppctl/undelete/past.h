@@ -15,12 +15,25 @@
 
 namespace etcdpp::ctl::undelete {
 
+/// The create revision of a key whose put comes from wal_source().
+inline constexpr std::int64_t kUnknownRevision = -1;
+
+/// What a purged WAL tells about a put.
+struct Deduction {
+  bool creates = false;
+  /// If this is false, the revision is a lower bound.
+  bool exact_revision = true;
+  /// Why the put may not have happened, or empty.
+  std::string uncertain{};
+};
+
 /// A value that a key once had.
 struct Version {
   base::Bytes value;
   std::int64_t revision = 0;
   std::int64_t lease = 0;
   Object object;
+  bool exact_revision = true;
 };
 
 /// A key from its creation to its deletion.
@@ -32,6 +45,14 @@ struct Life {
   bool terminating = false;
   /// The revision of the deletion, or else that of the mark, or else 0.
   std::int64_t ended = 0;
+  /// Why `version` may not be the last value, and why the deletion may not have happened. Both are usually empty.
+  std::string uncertain_value{};
+  std::string uncertain_deletion{};
+
+  /// Whether a key with this create revision continues this life.
+  bool continues_as(std::int64_t revision) const {
+    return created == kUnknownRevision ? ended == 0 : created == revision;
+  }
 };
 using Lives = std::map<base::Bytes, Life, std::less<>>;
 
@@ -53,8 +74,11 @@ class Past {
   /// `wish` must outlive this object.
   explicit Past(const Wish& wish) : wish_(wish) {}
 
-  void put(const mvcc::KeyValue& kv);
-  void erase(base::BytesView key, std::int64_t revision);
+  void put(const mvcc::KeyValue& kv, const Deduction& deduced = {});
+  void erase(base::BytesView key, std::int64_t revision, const std::string& uncertain = {});
+  /// One key, or any key, may have changed in an unknown way.
+  void doubt(base::BytesView key, const std::string& why);
+  void doubt_all(const std::string& why);
 
   const Wish& wish() const { return wish_; }
   /// The keys that exist after the last change.

@@ -19,8 +19,8 @@ std::optional<Fate> fate_of(const base::Bytes& key, const Life& life, const Wish
     return !life.version ? Fate::kLost : wish.overwrite ? Fate::kOverwrite : Fate::kBeingDeleted;
   // Other namespaces use the same definitions, so an old one must not replace a living one.
   if (!wish.names(key)) return std::nullopt;
-  const bool never_deleted = now.created == life.created;
-  if (wish.overwrite && life.version && !(never_deleted && now.modified == life.version->revision))
+  const bool never_deleted = life.continues_as(now.created);
+  if (wish.overwrite && life.version && !(now.created == life.created && now.modified == life.version->revision))
     return Fate::kOverwrite;
   return never_deleted ? std::nullopt : std::optional(Fate::kExists);
 }
@@ -95,6 +95,12 @@ std::expected<Plan, std::string> make_plan(Choice choice, const Wish& wish, cons
     const std::optional<Fate> fate = fate_of(key, life, wish, present);
     if (!fate) continue;
     Step& step = plan.steps.emplace_back(Step{.key = key, .life = std::move(life), .fate = *fate});
+    const std::string& doubt =
+        step.life.uncertain_value.empty() ? step.life.uncertain_deletion : step.life.uncertain_value;
+    if (step.writes() && !doubt.empty()) {
+      step.notes.push_back(wish.include_uncertain ? "uncertain: " + doubt : doubt);
+      if (!wish.include_uncertain) step.fate = Fate::kUncertain;
+    }
     if (step.writes()) step.lease = step.life.version->lease;
     if (step.lease != 0 && !living_leases.contains(step.lease)) lose_lease(step, wish);
   }

@@ -24,6 +24,7 @@ enum class Fate {
   kBeingDeleted,  ///< the key still exists, but Kubernetes is deleting the object
   kLost,          ///< the source has no value from before the deletion began
   kTooLarge,      ///< the cluster does not accept the value
+  kUncertain,     ///< the source does not prove the value or its deletion
 };
 
 /// What happens to one key.

@@ -22,6 +22,8 @@ const char* result_of(const Step& step, bool dry_run) {
       return "lost";
     case Fate::kTooLarge:
       return "too large";
+    case Fate::kUncertain:
+      return "uncertain";
   }
   std::unreachable();
 }
@@ -42,10 +44,11 @@ void print_steps(inspect::database::Printer& printer, const Plan& plan, bool dry
     std::string note;
     for (const std::string& each : step.notes) append_clause(note, each);
     const Version* version = step.life.version.get();
-    printer.print({{"result", database::Text{result_of(step, dry_run)}},
-                   database::field_if(version != nullptr, "revision", version ? version->revision : 0),
-                   {"key", database::Data{step.key}},
-                   database::field_if(!note.empty(), "note", database::Text{note})});
+    printer.print(
+        {{"result", database::Text{result_of(step, dry_run)}},
+         database::field_if(version != nullptr && version->exact_revision, "revision", version ? version->revision : 0),
+         {"key", database::Data{step.key}},
+         database::field_if(!note.empty(), "note", database::Text{note})});
   }
   printer.end_table();
 }
@@ -78,6 +81,10 @@ std::string shortfall_of(const Plan& plan) {
   if (const std::size_t count = count_of(plan, Fate::kTooLarge); count > 0)
     append_clause(text, "the request is too large for " + keys_text(count) +
                             " (raise --max-request-bytes here and at the members; --overwrite saves a few bytes)");
+  if (const std::size_t count = count_of(plan, Fate::kUncertain); count > 0)
+    append_clause(text, "for " + keys_text(count) +
+                            ", the WAL does not prove the last value (`history --from` shows the candidates, and "
+                            "--include-uncertain restores the newest)");
   return text;
 }
 

@@ -9,6 +9,7 @@
 #include <etcdpp/base/progress_bar.h>
 #include <etcdpp/base/result.h>
 #include <etcdpp/client/client.h>
+#include <etcdpp/inspect/database/source.h>
 
 #include "choice.h"
 #include "past.h"
@@ -45,5 +46,12 @@ struct Workplace {
 /// database is salvaged. Errors: those of recovery::read_history().
 base::Result<std::vector<Source>> file_sources(const std::vector<std::string>& paths, const Wish& wish,
                                                const Workplace& place);
+
+/// What is left of the WAL in a data directory or WAL directory, followed by the database beside it. This finds
+/// deletions from before the last compaction without an older database. Its values may be uncertain.
+Source wal_source(const std::string& path, const Workplace& place);
+
+/// Tells a Past the rows of an intact database.
+base::Result<Span> read_rows(inspect::database::Source& file, Past& past);
 
 }  // namespace etcdpp::ctl::undelete

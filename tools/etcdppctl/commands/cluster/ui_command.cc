@@ -1,4 +1,5 @@
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <ostream>
 #include <string>
@@ -7,10 +8,12 @@
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/console/console.h>
 #include <etcdpp/console/web_server.h>
+#include <etcdpp/inspect/log/log_map.h>
 
 #include "cluster_commands.h"
 #include "session/printed_command.h"
 #include "session/session.h"
+#include "stores/history_flags.h"
 #include "system/offline_failure.h"
 #include "system/scratch_directory.h"
 #include "system/temporary_folder.h"
@@ -54,6 +57,27 @@ Outcome<> serve_page(Session& session, console::Console& shown) {
   for (;;) ::pause();
 }
 
+/// Fetches the paths that are archives. A chapter of format 1 is shown as the WAL directory that it also is.
+Outcome<std::map<std::string, history::ArchivedWal>> fetch_archives(const Session& session) {
+  std::map<std::string, history::ArchivedWal> archives;
+  for (const std::string& path : session.arguments()) {
+    const bool is_plain = !objects::is_in_bucket(path) && inspect::log::LogMap::exists(base::posix_env(), path);
+    if (!is_plain && history::is_archive(path)) archives.try_emplace(path);
+  }
+  const auto options = fetch_options_of(session.flags, !archives.empty());
+  if (!options) return std::unexpected(options.error());
+  if (!archives.empty() && session.flags.changed("report"))
+    return fail(kBadArgs, "a report has no history, so it cannot show an archive; use `etcdppctl history --from`");
+  const base::SystemClock clock;
+  base::ProgressBar progress(clock, base::ProgressBar::standard_error());
+  for (auto& [path, files] : archives) {
+    auto fetched = history::fetch_wal(path, *options, progress);
+    if (!fetched) return failed_offline(fetched.error());
+    files = *std::move(fetched);
+  }
+  return archives;
+}
+
 Outcome<> run_ui(Session& session) {
   const Flags& flags = session.flags;
   if (flags.integer("port") < 0 || flags.integer("port") > 65535)
@@ -67,6 +91,9 @@ Outcome<> run_ui(Session& session) {
                            .layout = kubernetes::Layout(flags.text("storage-prefix")),
                            .in_scratch = work_in_scratch,
                            .command = printed_command(session)};
+  const auto archives = fetch_archives(session);
+  if (!archives) return std::unexpected(archives.error());
+  for (const auto& [address, files] : *archives) subject.archives[address] = &files.source;
   std::unique_ptr<console::LiveCluster> cluster;
   if (subject.paths.empty()) {
     // The page shows the calls that fail.
@@ -105,15 +132,23 @@ Command ui_command() {
           "until it is interrupted. The page only reads; for a change, it shows the command.\n\n"
           "Without a path, it shows the cluster of --endpoints. For the views Keys and Space, it then downloads a\n"
           "snapshot into TMPDIR; with --prefix, it asks only for these keys. A path is a data directory, a\n"
-          "snapshot, a database or a WAL, of etcdpp or etcd, also a corrupt one.",
+          "snapshot, a database or a WAL, of etcdpp or etcd, also a corrupt one. For a WAL, and for an archive in a\n"
+          "directory or a bucket, the view History lists each change with its user. An archive also has the times.",
       .examples =
           "$ etcdppctl ui\n"
           "$ etcdppctl ui backup.db\n"
+          "$ etcdppctl ui s3://backups/etcd --identity backup.key --since 2h\n"
           "$ etcdppctl ui m1.etcd m2.etcd m3.etcd --report incident.html",
       .flags = {{"port", 0, kInt, "0", "port of the page; 0 takes any free one"},
                 {"report", 0, kText, "", "write the views without values into this new HTML file, and end"},
                 {"prefix", 0, kText, "", "read only the keys with this prefix"},
-                {"storage-prefix", 0, kText, "/registry", "--etcd-prefix of the API server of Kubernetes"}},
+                {"storage-prefix", 0, kText, "/registry", "--etcd-prefix of the API server of Kubernetes"},
+                kSinceFlag,
+                kUntilFlag,
+                kIdentityFlag,
+                kTimelineFlag,
+                kIncludeDeletedFlag,
+                kStoreTimeoutFlag},
       .run = run_ui,
       .children = {},
       .group_flags = {},

@@ -12,7 +12,9 @@
 #include "session/missing_writes.h"
 #include "session/record_format.h"
 #include "session/session.h"
+#include "stores/history_flags.h"
 #include "text/go_text.h"
+#include "wal_history.h"
 
 namespace etcdpp::ctl {
 namespace {
@@ -21,7 +23,7 @@ namespace database = inspect::database;
 
 std::unexpected<Failure> nothing_found(const std::string& key, bool prefix) {
   return fail(kError, (prefix ? "there is nothing about keys that begin with " : "there is nothing about the key ") + go_quote(key) +
-                          ": it never existed, or it was deleted before the last compaction");
+                          ": it never existed, or it was deleted before the last compaction; --from reads an archive or a WAL");
 }
 
 /// Reads the database of a member that does not answer.
@@ -56,6 +58,13 @@ Outcome<> run_history(Session& session) {
   if (!format) return std::unexpected(format.error());
   database::Output output(sink_of(session));
   database::Printer printer(output, *format, flags.boolean("full"));
+  if (flags.changed("from") && flags.changed("data-dir")) return fail(kBadArgs, "--from and --data-dir exclude each other");
+  if (flags.changed("from") && flags.list("from").size() != 1) return fail(kBadArgs, "--from needs one archive, data directory or WAL directory");
+  const std::string place = flags.changed("from") ? flags.list("from").front() : flags.text("data-dir");
+  const bool is_archive = !place.empty() && history::is_archive(place);
+  const auto options = fetch_options_of(flags, is_archive);
+  if (!options) return std::unexpected(options.error());
+  if (is_archive || flags.changed("from")) return show_wal_history(session, printer, place, *options);
   if (flags.changed("data-dir")) return show_from_file(session, printer, key);
 
   // The question for the oldest revision is a call that may fail.
@@ -93,21 +102,26 @@ Command history_command() {
   using enum FlagKind;
   return {.name = "history",
           .group = "Key-value commands",
-          .summary = "Shows all changes of a key that the cluster still has",
+          .summary = "Shows the changes of a key, from the cluster, an archive or a WAL",
           .arguments = "<key>",
           .details = "Shows all changes of a key that the cluster still has: when it was created, modified and deleted, and its values.\n\n"
                      "A compaction removes older changes, except for the last value of each key that existed then. With -w yaml, Kubernetes\n"
                      "objects are decoded, and each change shows the fields that differ from before. The contents of Secrets are masked,\n"
                      "except in JSON, which has the values as they are.\n\n"
-                     "The changes come from a watch that begins at the oldest revision. The server reads them once from its database.",
+                     "The changes come from a watch that begins at the oldest revision. The server reads them once from its database.\n\n"
+                     "With --from, they come from an archive or from a member's WAL, so compactions hide nothing, and each change has its\n"
+                     "user. An archive also has the times. It is unpacked in TMPDIR.",
           .examples = "$ etcdppctl history foo\n"
                       "$ etcdppctl history /registry/deployments/shop/web -w yaml\n"
                       "$ etcdppctl history --prefix /registry/leases/ -w json | jq -r .key | sort | uniq -c\n"
+                      "$ etcdppctl history --prefix /shop/ --from s3://backups/etcd --identity backup.key --since 2h\n"
                       "$ etcdppctl history foo --data-dir default.etcd    # without a running member, as `mvccdump history` does",
           .flags = {{"prefix", 0, kBool, "false", "show all keys that begin with the key"},
                     {"full", 0, kBool, "false", "show long values in full (JSON and YAML always do)"},
                     {"show-secrets", 0, kBool, "false", "show the contents of Kubernetes' Secrets"},
-                    {"data-dir", 0, kText, "", "read this data directory, database or snapshot instead of asking a member"}},
+                    {"data-dir", 0, kText, "", "read this data directory, database or snapshot instead of asking a member"},
+                    {"from", 0, kList, "", "read the WAL of this archive, data directory or WAL directory"},
+                    kSinceFlag, kUntilFlag, kIdentityFlag, kTimelineFlag, kIncludeDeletedFlag, kStoreTimeoutFlag},
           .run = run_history,
           .children = {},
           .group_flags = {},

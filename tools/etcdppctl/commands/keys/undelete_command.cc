@@ -1,10 +1,14 @@
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <ostream>
+#include <set>
 #include <utility>
 
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/progress_bar.h>
+#include <etcdpp/inspect/log/log_map.h>
+#include <etcdpp/recovery/errc.h>
 
 #include "key_commands.h"
 #include "session/record_format.h"
@@ -29,7 +33,8 @@ Outcome<Wish> read_wish(const Session& session) {
             .revision = flags.integer("rev"),
             .all = flags.boolean("all"),
             .overwrite = flags.boolean("overwrite"),
-            .skip_lost_leases = flags.boolean("skip-lost-leases")};
+            .skip_lost_leases = flags.boolean("skip-lost-leases"),
+            .include_uncertain = flags.boolean("include-uncertain")};
   if (flags.changed("namespace")) {
     if (!session.arguments().empty() || wish.prefix) return fail(kBadArgs, "--namespace excludes a key and --prefix");
     if (wish.name_space.empty() || wish.name_space.contains('/'))
@@ -69,6 +74,18 @@ int worth_of(const Attempt& attempt) {
   return std::ranges::find(attempt->steps, Fate::kLost, &Step::fate) == attempt->steps.end() ? 2 : 1;
 }
 
+std::ptrdiff_t count_writes(const Attempt& attempt) {
+  return attempt ? std::ranges::count_if(attempt->steps, &Step::writes) : 0;
+}
+
+/// A better source must not hide that some keys cannot come back.
+void keep_lost_keys(const Plan& worse, Plan& better) {
+  std::set<base::Bytes> planned;
+  for (const Step& step : better.steps) planned.insert(step.key);
+  for (const Step& step : worse.steps)
+    if (step.fate == Fate::kLost && !planned.contains(step.key)) better.steps.push_back(step);
+}
+
 /// Tries sources until one leaves nothing to be desired.
 struct PlanSearch {
   const Wish& wish;
@@ -86,12 +103,52 @@ struct PlanSearch {
     return {};
   }
 
+  /// Takes the plan from a WAL if it restores more keys, or explains better why it cannot.
+  base::Result<> try_wal(const Source& source) {
+    auto attempt = plan_from(source, wish, target);
+    if (!attempt) return best && worth_of(*best) > 0 ? base::Result<>() : attempt.error();
+    if (!best || count_writes(*attempt) > count_writes(*best) ||
+        (count_writes(*best) == 0 && worth_of(*attempt) > worth_of(*best))) {
+      if (best && *best && *attempt) keep_lost_keys(**best, **attempt);
+      best = *std::move(attempt);
+    }
+    return {};
+  }
+
   Outcome<Plan> result(const base::Result<>& tried) {
     if (!tried) return client::is_status(tried.error()) ? failed(tried.error()) : failed_offline(tried.error());
     if (!*best) return fail(kError, best->error());
     return **std::move(best);
   }
 };
+
+/// Tries the WALs that no database precedes. `tried` is the result of the other sources, and is returned if none is
+/// read.
+base::Result<> try_remaining_wals(PastSources& places, PlanSearch& search, base::Result<> tried,
+                                  const Workplace& place) {
+  const auto has_wal = [&](const std::string& path) { return inspect::log::LogMap::exists(place.env, path); };
+  const bool is_only_source = places.timeline == nullptr && places.older.empty() && places.files.size() == 1;
+  if (!tried && tried.error().code != recovery::Errc::kUnreachable &&
+      !(is_only_source && tried.error().code == std::errc::device_or_resource_busy))
+    return tried;
+  // A lone data directory is always read, because a compaction may have hidden only a part of the deletion.
+  if (search.is_done() && !is_only_source) return tried;
+  std::vector<std::string> paths = places.files;
+  std::erase_if(paths, std::not_fn(has_wal));
+  if (paths.empty() && places.timeline != nullptr && places.reader.faults().empty()) {
+    const archive::Coverage coverage = places.timeline->coverage();
+    if (const auto newest = coverage.newest(); newest && !coverage.reaches(newest->index)) {
+      ETCDPP_ASSIGN(const auto parts,
+                    places.reader.fetch(*places.timeline, {newest->index, newest->index}, place.scratch));
+      if (!parts.empty() && places.reader.faults().empty()) paths.push_back(parts.back());
+    }
+  }
+  for (const std::string& path : paths) {
+    tried = search.try_wal(wal_source(path, place));
+    if (!tried || search.is_done()) break;
+  }
+  return tried;
+}
 
 Outcome<Plan> plan_from_files(const Flags& flags, PlanSearch& search, const base::Clock& clock,
                               base::ProgressBar& progress) {
@@ -104,7 +161,7 @@ Outcome<Plan> plan_from_files(const Flags& flags, PlanSearch& search, const base
   auto places = PastSources::open(flags.list("from"), flags, progress);
   if (!places) return failed_offline(places.error());
   if (auto chosen = places->choose_timeline(wanted_timeline(flags)); !chosen) return std::unexpected(chosen.error());
-  const auto tried = [&]() -> base::Result<> {
+  auto tried = [&]() -> base::Result<> {
     ETCDPP_TRY(places->unpack_snapshots((*scratch)->path(), progress));
     for (const Round& round : rounds_for(*places, search.wish)) {
       ETCDPP_ASSIGN(const auto work,
@@ -116,6 +173,7 @@ Outcome<Plan> plan_from_files(const Flags& flags, PlanSearch& search, const base
     }
     return {};
   }();
+  tried = try_remaining_wals(*places, search, tried, {base::posix_env(), clock, (*scratch)->path(), progress});
   return search.result(tried ? tried : base::Error(tried.error().code, places->about_objects(tried.error().details())));
 }
 
@@ -177,7 +235,9 @@ Command undelete_command() {
           "while no key with the prefix was created. A namespace comes back with its objects, their volumes and their\n"
           "CustomResourceDefinitions.\n\n"
           "The cluster knows the deletions since its last compaction. For older ones, name snapshots, archives, data\n"
-          "directories or a damaged database with --from. They are only read; working copies are made in TMPDIR.\n\n"
+          "directories or a damaged database with --from. They are only read; working copies are made in TMPDIR.\n"
+          "Without a backup, a data directory of etcdpp or etcd has the values that were written since its oldest WAL\n"
+          "segment. Those that the files do not prove are listed as uncertain, and need --include-uncertain.\n\n"
           "The exit code is 1 if no deletion is known, or if a key cannot come back.",
       .examples =
           "$ etcdppctl undelete /shop/bread\n"
@@ -198,6 +258,7 @@ Command undelete_command() {
                 {"overwrite", 0, kBool, "false", "also replace existing keys, and objects that are being deleted"},
                 {"skip-lost-leases", 0, kBool, "false",
                  "leave out keys whose lease is gone, instead of making them permanent"},
+                {"include-uncertain", 0, kBool, "false", "also restore values that a purged WAL does not prove"},
                 {"dry-run", 0, kBool, "false", "show what would come back, and write nothing"}},
       .run = undelete::run_undelete,
       .children = {},

@@ -1,0 +1,23 @@
+#include "history_flags.h"
+
+#include <optional>
+#include <string>
+
+#include "system/offline_failure.h"
+
+namespace etcdpp::ctl {
+
+Outcome<history::FetchOptions> fetch_options_of(const Flags& flags, bool has_archive) {
+  const auto given = [&](const char* name) {
+    return flags.changed(name) ? std::optional<std::string>(flags.text(name)) : std::nullopt;
+  };
+  const auto range = history::parse_time_range(given("since"), given("until"));
+  if (!range) return fail(kBadArgs, readable_message(range.error().context));
+  if (!has_archive && range->is_set())
+    return fail(kBadArgs, "--since and --until need an archive, because neither a WAL nor a database records times");
+  for (const char* name : {"identity", "timeline", "include-deleted"})
+    if (!has_archive && flags.changed(name)) return fail(kBadArgs, std::string("--") + name + " needs an archive");
+  return history::FetchOptions{flags.list("identity"), flags.text("timeline"), *range, store_options_of(flags)};
+}
+
+}  // namespace etcdpp::ctl
