@@ -1,8 +1,9 @@
 """Three members on loopback, each of which may be etcdppd or etcd."""
 
 import json
+import re
 
-from member import free_port
+from member import check, free_port
 from processes import await_that
 
 NAMES = ("node1", "node2", "node3")
@@ -31,6 +32,14 @@ class Members:
         for name in flags:
             self.start(name, program)
         self.await_health()
+        lab.cleanup.callback(self.check_no_client_warnings)
+
+    def check_no_client_warnings(self):
+        """The clients of these tests are real programs, so no limit may close or slow down their connections."""
+        for name in self.flags:
+            log = (self.lab.folder / f"{name}.log").read_text(errors="replace")
+            warnings = re.findall(r'"level":"warn".*"msg":"(?:closed|slowed down) a connection.*', log)
+            check(f"{name} has warned about no client", not warnings, warnings)
 
     def endpoints(self, *names):
         return ",".join(self.flags[name]["advertise-client-urls"] for name in names or self.flags)

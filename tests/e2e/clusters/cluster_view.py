@@ -8,6 +8,7 @@ import os
 import signal
 import sys
 import time
+import urllib.request
 
 from member import check, check_equal, end, wait_until
 from members import Members, metric
@@ -50,7 +51,8 @@ def removed_member(members, member):
     series = f'etcd_network_known_peers{{Local="{members.leader():x}",Remote="{other:x}"}}'
     wait_until("a new member is known", lambda: metric(member, series) == 1)
     member.ctl("member", "remove", f"{other:x}")
-    wait_until("a removed one is not", lambda: metric(member, series) == 0)
+    url = f"http://127.0.0.1:{member.port}/metrics"
+    wait_until("no series names a removed one", lambda: f"{other:x}" not in urllib.request.urlopen(url, timeout=60).read().decode())
 
 
 def late_heartbeats(leader):

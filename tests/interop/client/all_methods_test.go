@@ -46,7 +46,7 @@ func TestAllMethodsAnswer(t *testing.T) {
 	}
 	var conns []*grpc.ClientConn
 	for _, program := range []string{harness.Subject(t), harness.Reference(t)} {
-		conns = append(conns, harness.Start(t, program, harness.Options{}).Conn(t))
+		conns = append(conns, harness.Start(t, program, harness.Options{}).ExpectNoClientWarnings(t).Conn(t))
 	}
 	ask := func(conn *grpc.ClientConn, path string) string {
 		request := &emptypb.Empty{}

@@ -54,7 +54,7 @@ func newArena(t *testing.T) *arena {
 	a.members = harness.StartCluster(t, slices.Repeat([]string{harness.Subject(t)}, 3), func(program string, options harness.Options) *harness.Server {
 		url := fmt.Sprintf("https://127.0.0.1:%d", options.Ports.Client)
 		options.Flags = []string{"--listen-client-urls", url, "--advertise-client-urls", url, "--auto-tls", "--bcrypt-cost=4"}
-		return harness.New(t, program, options)
+		return harness.New(t, program, options).ExpectNoClientWarnings(t)
 	})
 	enableUsers(t, a.connect(a.members[0], ""), "locks/")
 	for _, member := range a.members {

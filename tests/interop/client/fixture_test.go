@@ -36,7 +36,7 @@ type testCase struct {
 }
 
 func runCases(t *testing.T, options harness.Options, cases []testCase) {
-	server := harness.Start(t, harness.Subject(t), options)
+	server := harness.Start(t, harness.Subject(t), options).ExpectNoClientWarnings(t)
 	client := server.Client(t)
 	conn := server.Conn(t)
 	for i, c := range cases {

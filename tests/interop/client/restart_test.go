@@ -22,7 +22,7 @@ func TestRestart(t *testing.T) {
 }
 
 func restart(t *testing.T, end func(*harness.Server) error) {
-	server := harness.Start(t, harness.Subject(t), harness.Options{})
+	server := harness.Start(t, harness.Subject(t), harness.Options{}).ExpectNoClientWarnings(t)
 	f := &fixture{T: t, server: server, client: server.Client(t), prefix: "r/", ctx: harness.Context(t)}
 	lease, err := f.client.Grant(f.ctx, 600)
 	f.noError(err)

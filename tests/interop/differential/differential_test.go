@@ -32,7 +32,7 @@ type pair struct {
 
 func newPair(t *testing.T, seed int64, flags ...string) *pair {
 	p := &pair{t: t, seed: seed}
-	p.subject = harness.Start(t, harness.Subject(t), harness.Options{Flags: flags})
+	p.subject = harness.Start(t, harness.Subject(t), harness.Options{Flags: flags}).ExpectNoClientWarnings(t)
 	p.reference = harness.Start(t, harness.Reference(t), harness.Options{Flags: flags})
 	p.subject.AwaitVersions(t)
 	p.reference.AwaitVersions(t)

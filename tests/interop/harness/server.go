@@ -139,6 +139,8 @@ type Server struct {
 	exitErr error
 	log     *tail
 	proxy   string // where clients connect instead, if it is not empty
+
+	clientWarnings tail
 }
 
 // Start starts a server, waits until it is ready, and stops it at the end of the test.
@@ -260,7 +262,7 @@ func (s *Server) StartThen(born func()) error {
 	s.exited = exited
 	ready := make(chan struct{})
 	go func() {
-		readLog(log, s.log, ready)
+		readLog(log, s.log, &s.clientWarnings, ready)
 		file.Close()
 		s.exitErr = cmd.Wait()
 		close(exited)
@@ -374,13 +376,16 @@ func (s *Server) Log() string {
 	return s.log.String()
 }
 
-func readLog(r io.Reader, log *tail, ready chan struct{}) {
+func readLog(r io.Reader, log, clientWarnings *tail, ready chan struct{}) {
 	announced := false
 	lines := bufio.NewReaderSize(r, 64<<10)
 	for {
 		line, err := lines.ReadBytes('\n')
 		if len(line) > 0 {
 			log.add(line)
+			if clientWarning.Match(line) {
+				clientWarnings.add(line)
+			}
 			if !announced && bytes.Contains(line, []byte(readyMessage)) {
 				var record struct {
 					Msg string `json:"msg"`
