@@ -84,6 +84,7 @@ etcdpp_add_long_test(interrupted_restores 5 [[tests/e2e/run snapshots --seed $RA
 etcdpp_add_long_test(restored_revisions 10 [[tests/e2e/run go_back --seed $RANDOM --restores 200]])
 etcdpp_add_long_test(random_backups 10 [[tests/e2e/run random_backups --seed $RANDOM --timelines 8 --steps 12 --restores 300 --audit-delay 11]])
 etcdpp_add_long_test(restores_through_long_outages 17 [[OUTAGE_SECONDS=310 tests/e2e/run restore_failures]])
+etcdpp_add_long_test(shadow_page_older_etcd 3 [[tests/e2e/run shadow_page --older]])
 etcdpp_add_long_test(shadow_faults_and_upgrades 8 [[tests/e2e/run shadow_faults --long]])
 etcdpp_add_long_test(disaster_drill 5 [[tests/e2e/run disaster_drill]])
 etcdpp_add_long_test(restore_beside_release 2 [[tests/long/with_release 9df2d3d9 tests/e2e/run restore_isolation]])
@@ -93,9 +94,11 @@ etcdpp_add_long_test(random_backups_in_garage 3 [[tests/e2e/run random_backups -
 # Kubernetes
 etcdpp_add_long_test(kubernetes_burnt_site 3 [[tests/kubernetes/run minio --bin $BIN && tests/kubernetes/run garage --bin $BIN]])
 etcdpp_add_long_test(kubernetes_objects 3 [[KUBERNETES_N=100 KUBERNETES_SEED=$RANDOM tests/interop/run kubernetes]])
+etcdpp_add_long_test(kubernetes_storage 5 [[tests/interop/run apiserver]])
 etcdpp_add_long_test(kubernetes_undelete 10 [[tests/kubernetes/run undelete --bin $BIN]])
 etcdpp_add_long_test(kubernetes_kubeadm 5 [[tests/kubernetes/run kubeadm --bin $BIN]])
 etcdpp_add_long_test(kubernetes_flood 3 [[tests/kubernetes/run flood --bin $BIN]])
+etcdpp_add_long_test(kubernetes_shadow 3 [[tests/kubernetes/run shadow --bin $BIN]])
 etcdpp_add_long_test(kubernetes_ui 2 [[tests/kubernetes/run ui --bin $BIN]])
 
 # In an emulated guest

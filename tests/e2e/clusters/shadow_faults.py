@@ -8,15 +8,13 @@ upgrade in between. It builds the older versions unless they are in ETCD_TOOLS.
 """
 
 import json
-import os
 import pathlib
 import shutil
 import signal
-import subprocess
 import sys
 import urllib.request
 
-from etcd_tools import INTEROP, etcd_tools
+from etcd_tools import etcd_tools, older_etcd
 from member import check, check_equal, end, skip, wait_until
 from members import metric
 from repairing import database, lose_log, put, refusal, reports, segment, spoil
@@ -265,13 +263,6 @@ def run_steps(cluster, load, *steps):
         check_equal(f"{what}: the alarms", cluster.command("alarm", "list")[0], "")
         check_equal(f"{what}: failed requests", load.errors, [])
         print(f"{what}: done after {load.requests} requests", flush=True)
-
-
-def older_etcd(tools, minor):
-    program = f"{tools}/etcd-3.{minor}"
-    if not os.path.exists(program):
-        subprocess.run(["go", "build", "-o", program, "."], cwd=f"{INTEROP}/etcd3{minor}", check=True)
-    return program
 
 
 def long_run(tools):

@@ -18,3 +18,11 @@ def etcd_tools():
         return None
     check_equal("the real etcd can be built", done.returncode, 0)
     return build
+
+
+def older_etcd(tools, minor):
+    """The path of etcd 3.<minor> in the folder `tools`. It is built if it is not there."""
+    program = f"{tools}/etcd-3.{minor}"
+    if not os.path.exists(program):
+        subprocess.run(["go", "build", "-o", program, "."], cwd=f"{INTEROP}/etcd3{minor}", check=True)
+    return program
