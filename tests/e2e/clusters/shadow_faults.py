@@ -91,6 +91,14 @@ def added(cluster, load):
     cluster.await_report("status calls the shadow healthy", lambda problems: not problems)
 
 
+def idle_after_compaction(cluster, load):
+    with load.paused:
+        put(cluster.all["m1"], "last")
+        cluster.command("compaction", str(cluster.revision()))
+        await_match(cluster)
+        load.writes = 0  # its next compaction must be above this one
+
+
 def killed_and_over_quota(cluster, load):
     cluster.shadow.end(kill=True)
     load.await_writes(WRITES)
@@ -292,7 +300,17 @@ def long_run(tools):
 
 def short_run(tools):
     with Shadowed(CTL, SERVER, f"{tools}/etcd", 5000) as cluster, Load(cluster) as load:
-        run_steps(cluster, load, added, killed_and_over_quota, frozen, files_lost, wrong_value, promoted)
+        run_steps(
+            cluster,
+            load,
+            added,
+            idle_after_compaction,
+            killed_and_over_quota,
+            frozen,
+            files_lost,
+            wrong_value,
+            promoted,
+        )
 
 
 (long_run if LONG else short_run)(etcd_tools() or skip("the real etcd cannot be built without Go"))

@@ -60,7 +60,7 @@ class Shadowed(Members):
         )
         if words := shlex.split(out):
             check_equal("the printed command", words[:2], ["etcdppd", "--shadow"])
-            self.shadow_flags = {"--shadow": "true"} | dict(zip(words[2::2], words[3::2]))
+            self.shadow_flags = {"--shadow": "true"} | dict(zip(words[2::2], words[3::2], strict=True))
         return errors
 
     def start_shadow(self, flags=()):

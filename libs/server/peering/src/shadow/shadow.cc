@@ -151,7 +151,7 @@ void Shadow::compare_current_keys() {
     if (!sample || !thread_.sleep(kVoterLagAllowance)) return;
     undecided_ = *sample;
   }
-  if (compare(*undecided_)) undecided_.reset();
+  if (compare(*undecided_) || undecided_->hash.revision == undecided_->hash.compact_revision) undecided_.reset();
 }
 
 base::Result<Shadow::Sample> Shadow::hash_current_keys() {
@@ -176,20 +176,25 @@ std::vector<raft::NodeId> Shadow::voters_in_turn() const {
 
 ShadowComparison Shadow::ask_voters(const mvcc::KeyValueHash& own) {
   const base::Duration timeout = hash_patience(member_.config(), member_.storage());
+  // For the compacted revision itself, a voter would return the hash from before the compaction. 0 asks for its
+  // current revision, which is the same one in an idle cluster.
+  const std::int64_t revision = own.revision == own.compact_revision ? 0 : own.revision;
   const auto ask = [&](raft::NodeId id) -> std::optional<std::uint32_t> {
     // After a new compaction, each voter would read all its keys for a hash that cannot be compared.
     const std::int64_t compacted = member_.views().compact_revision();
     if (!thread_.sleep({}) || (own.revision >= compacted && own.compact_revision != compacted)) return std::nullopt;
-    const auto answer = await_response<PeerAnswer>(thread_, [&](Done<PeerAnswer> done) {
-      network_.ask(id, hash_question(own.revision), timeout, std::move(done));
-    });
+    if (revision == 0 && member_.views().revision() != own.revision) return std::nullopt;
+    const auto answer = await_response<PeerAnswer>(
+        thread_, [&](Done<PeerAnswer> done) { network_.ask(id, hash_question(revision), timeout, std::move(done)); });
     if (const auto why = why_not_comparable(own, answer ? &*answer : nullptr)) {
       member_.basics().logger.info("a voter has no hash to compare",
                                    {{"remote-peer-id", base::hex(id)}, {"revision", own.revision}, {"reason", *why}});
       return std::nullopt;
     }
     if (!answer->is_of_cluster(member_.state().cluster_id)) return std::nullopt;
-    return read_hash(*answer)->of_keys.hash;
+    const PeerHash theirs = *read_hash(*answer);
+    if (revision == 0 && theirs.current_revision != own.revision) return std::nullopt;
+    return theirs.of_keys.hash;
   };
   return compare_with_voters(own.hash, voters_in_turn(), ask);
 }
