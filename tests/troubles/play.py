@@ -58,7 +58,9 @@ class Play:
 
     def look(self):
         """The findings of the first look that is right, or that is wrong beyond excuse."""
-        deadline, looks = time.monotonic() + PATIENCE_SECONDS, 0
+        # A finding about growth outlasts it by up to a third of its duration, which is long on a slow machine.
+        patience = max(PATIENCE_SECONDS, (time.monotonic() - self.world.began) / 2)
+        deadline, looks = time.monotonic() + patience, 0
         while True:
             for trouble in list(self.troubles):
                 if eventually(trouble.is_over, seconds=0):

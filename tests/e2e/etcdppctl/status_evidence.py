@@ -32,7 +32,7 @@ def forced_new_cluster(members):
     members.stop("m1")
     members.serve("m1", flags=hidden)
     for endpoints in (members.endpoints, members.endpoints[1:2]):
-        members.await_report("the split", lambda found: found and found[0]["id"] == "cluster-split", endpoints=endpoints)
+        members.await_report("the split", lambda told: told and told[0]["id"] == "cluster-split", endpoints=endpoints)
 
 
 def restored_with_defaults(snapshot):
