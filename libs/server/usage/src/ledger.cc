@@ -29,8 +29,11 @@ void append_bounded(std::vector<Row>& rows, Row row) {
 }  // namespace
 
 void Ledger::close(std::uint64_t connection) {
-  last_account_ = nullptr;
-  if (auto closed = accounts_.extract(connection)) retire(closed.mapped());
+  const auto found = accounts_.find(connection);
+  if (found == accounts_.end()) return;
+  shortcut_of(connection) = {};
+  retire(found->second);
+  accounts_.erase(found);
 }
 
 Ledger::Account& Ledger::find_account(std::uint64_t connection, base::Instant now) {
@@ -46,8 +49,7 @@ Ledger::Account& Ledger::find_account(std::uint64_t connection, base::Instant no
     return closed_account_;
   }
   if (!std::exchange(found->second.active, true)) active_.push_back(connection);
-  last_connection_ = connection;
-  last_account_ = &found->second;
+  shortcut_of(connection) = {connection, &found->second};
   return found->second;
 }
 
@@ -113,10 +115,10 @@ void Ledger::end_slice(base::Instant now) {
     const auto found = accounts_.find(connection);
     if (found == accounts_.end()) continue;
     found->second.active = false;
+    shortcut_of(connection) = {};
     empty(found->second);
   }
   retire(closed_account_);
-  last_account_ = nullptr;
   compact(present_, kMaxRows);
   slices_.push_back({slice_began_at_, std::min(now, slice_ends_at_), std::exchange(present_, {})});
   slice_ends_at_ = base::Instant::min();

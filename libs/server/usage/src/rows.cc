@@ -2,8 +2,9 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
+#include <functional>
 #include <memory>
-#include <set>
 #include <span>
 #include <utility>
 
@@ -20,6 +21,13 @@ const Client& name_of(const PrefixRow::Share& share) {
 }
 const std::string& name_of(const PrefixRow& row) {
   return row.prefix;
+}
+
+std::size_t hash_of(const std::string& text) {
+  return std::hash<std::string>()(text);
+}
+std::size_t hash_of(const Client& client) {
+  return hash_of(client.address) + 3 * hash_of(client.user) + 5 * hash_of(client.agent);
 }
 
 double weight_of(const ClientRow& row) {
@@ -51,11 +59,18 @@ void add_to(PrefixRow& sum, const PrefixRow& more) {
 template <typename Row>
 void add_up(std::vector<Row>& rows) {
   if (rows.size() < 2) return;
-  auto by_name = [](const Row* a, const Row* b) { return name_of(*a) < name_of(*b); };
-  std::set<Row*, decltype(by_name)> distinct;
-  for (Row& row : rows)
-    if (const auto [first, added] = distinct.insert(&row); !added) add_to(**first, row);
-  std::vector<Row*> ranked(distinct.begin(), distinct.end());
+  std::vector<Row*> ranked;
+  std::vector<Row*> by_hash(std::bit_ceil(2 * rows.size()));  // with linear probing
+  const std::size_t mask = by_hash.size() - 1;
+  for (Row& row : rows) {
+    std::size_t slot = hash_of(name_of(row)) & mask;
+    while (by_hash[slot] && name_of(*by_hash[slot]) != name_of(row)) slot = (slot + 1) & mask;
+    if (by_hash[slot]) {
+      add_to(*by_hash[slot], row);
+    } else {
+      by_hash[slot] = ranked.emplace_back(&row);
+    }
+  }
   std::ranges::stable_sort(ranked, [](const Row* a, const Row* b) { return weight_of(*a) > weight_of(*b); });
   std::vector<Row> sums;
   sums.reserve(ranked.size());
@@ -63,10 +78,17 @@ void add_up(std::vector<Row>& rows) {
   rows = std::move(sums);
 }
 
-ClientRef without_port(const ClientRef& client) {
-  Client host = *client;
-  host.address = host_of(host.address);
-  return std::make_shared<const Client>(std::move(host));
+/// Takes the ports from the clients of all rows after the first `kept`.
+template <typename Row>
+void drop_ports(std::vector<Row>& rows, std::size_t kept) {
+  Client name;
+  ClientRef host;  // Neighbours often have the same.
+  for (Row& row : std::span(rows).subspan(kept)) {
+    name = *row.client;
+    name.address = host_of(name.address);
+    if (!host || *host != name) host = std::make_shared<const Client>(name);
+    row.client = host;
+  }
 }
 
 /// Cuts a prefix after this many segments. A leading slash ends none.
@@ -80,7 +102,7 @@ void compact_shares(std::vector<PrefixRow::Share>& shares) {
   add_up(shares);
   if (shares.size() <= kClientsPerPrefix) return;
   // A pool of connections must not lose against a single one that does less.
-  for (PrefixRow::Share& share : std::span(shares).subspan(1)) share.client = without_port(share.client);
+  drop_ports(shares, 1);
   add_up(shares);
   shares.resize(std::min(shares.size(), kClientsPerPrefix));
   shares.shrink_to_fit();
@@ -110,7 +132,7 @@ void append_rows(const Report& from, double factor, Report& to) {
 void compact(std::vector<ClientRow>& rows, std::size_t max_rows) {
   add_up(rows);
   if (rows.size() <= max_rows) return;
-  for (ClientRow& row : std::span(rows).subspan(max_rows / 2)) row.client = without_port(row.client);
+  drop_ports(rows, max_rows / 2);
   add_up(rows);
   if (rows.size() <= max_rows) return;
   const ClientRef others = std::make_shared<const Client>();

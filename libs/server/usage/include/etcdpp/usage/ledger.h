@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <memory_resource>
 #include <optional>
 #include <string_view>
 #include <unordered_map>
@@ -58,8 +59,9 @@ class Ledger {
   /// The account of a connection, or a new one if that is not open. Use it before the next account(), close() or
   /// report(). All the functions below count into the slice that this one has chosen.
   Account& account(std::uint64_t connection, base::Instant now) {
-    return last_account_ && connection == last_connection_ && now < slice_ends_at_ ? *last_account_
-                                                                                   : find_account(connection, now);
+    const Shortcut& shortcut = shortcut_of(connection);
+    if (shortcut.account && shortcut.connection == connection && now < slice_ends_at_) return *shortcut.account;
+    return find_account(connection, now);
   }
   /// Says who uses an account from now on. Texts are cut after kMaxNameBytes.
   void name(Account& account, std::string_view address, std::string_view user, std::string_view agent);
@@ -104,6 +106,15 @@ class Ledger {
     Report totals;
   };
 
+  /// Leads to an active account with fewer cache misses than the hash table.
+  struct Shortcut {
+    std::uint64_t connection = 0;
+    Account* account = nullptr;
+  };
+  /// A prime, because the threads take turns to get the ids.
+  static constexpr std::size_t kShortcuts = 1021;
+
+  Shortcut& shortcut_of(std::uint64_t connection) { return shortcuts_[connection % kShortcuts]; }
   Account& find_account(std::uint64_t connection, base::Instant now);
   void add_prefix(Activity activity, const Account& account, base::BytesView prefix, Traffic traffic);
   /// Moves the counts of an account into the present slice.
@@ -116,11 +127,10 @@ class Ledger {
 
   const base::Instant started_at_;
   base::Random random_;
-  std::unordered_map<std::uint64_t, Account> accounts_;
+  std::pmr::unsynchronized_pool_resource account_memory_;  // keeps the accounts on few pages
+  std::pmr::unordered_map<std::uint64_t, Account> accounts_{&account_memory_};
   Account closed_account_;  // for a call that has outlived its connection
   std::vector<std::uint64_t> active_;
-  std::uint64_t last_connection_ = 0;
-  Account* last_account_ = nullptr;
   std::array<std::uint32_t, kPrefixLists.size()> exact_left_{};
   base::Instant slice_began_at_{};
   base::Instant slice_ends_at_ = base::Instant::min();
@@ -128,6 +138,7 @@ class Ledger {
   Report present_;
   Report watching_;
   std::vector<Slice> slices_;  // the oldest first
+  std::array<Shortcut, kShortcuts> shortcuts_{};
 };
 
 }  // namespace etcdpp::usage
