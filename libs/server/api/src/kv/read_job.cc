@@ -11,6 +11,8 @@ namespace {
 
 /// Counting skips the unchanged subtrees of the index, so it visits only a fraction of the keys.
 constexpr std::uint64_t kCountedPerVisitedKey = 16;
+/// Sorting by value reads each row from the database, which costs as much as visiting this many keys in the index.
+constexpr std::uint64_t kVisitedKeysPerRow = 4;
 
 template <typename Request>
 std::uint64_t current_keys_in(const mvcc::View& view, const Request& request) {
@@ -22,6 +24,7 @@ std::uint64_t current_keys_in(const mvcc::View& view, const Request& request) {
 std::uint64_t keys_visited_by(const mvcc::View& view, const etcdserverpb::RangeRequest& range) {
   const std::uint64_t keys = current_keys_in(view, range);
   if (range.count_only()) return keys / kCountedPerVisitedKey;
+  if (range.sort_target() == etcdserverpb::RangeRequest::VALUE) return keys * kVisitedKeysPerRow;
   if (range.limit() <= 0 || RangeSelector::needed(range)) return keys;
   return std::min(keys, static_cast<std::uint64_t>(range.limit()) + keys / kCountedPerVisitedKey);
 }
