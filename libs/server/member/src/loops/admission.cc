@@ -36,7 +36,8 @@ void Admission::release(const Permit& permit, bool applied, base::Instant now) {
   ETCDPP_ASSERT(used >= permit.cost, "a permit was released twice");
   used -= permit.cost;
   // A write that has failed only shows that applying it would have taken at least this long.
-  latency_ = std::max<base::Duration>(now - permit.admitted_at, applied ? latency_ - latency_ / 16 : latency_);
+  if (!permit.from_reserve)
+    latency_ = std::max<base::Duration>(now - permit.admitted_at, applied ? latency_ - latency_ / 16 : latency_);
   if (!applied) return;
   advance_to(now);
   applied_[slot_] += permit.cost;
@@ -62,11 +63,13 @@ std::optional<Admission::Decision> Admission::next(base::Instant now) {
 }
 
 // In a long queue, the first write is always about to time out. If it were admitted, the cluster would work at full
-// speed, and no client would see a success. A write that has half of its time left is never given up.
+// speed, and no client would see a success. The latency may stem from an outage that is over, so a write is never
+// given up in the first quarter of its time, or with an election timeout left.
 bool Admission::is_too_late(const Waiting& write, base::Instant now) {
-  if (write.deadline <= now) return true;
-  if (queue_.cost() - write.cost < window_bytes(now)) return false;
-  return write.deadline - now < std::min<base::Duration>({2 * latency_, now - write.arrived, election_timeout_});
+  // If other writes can fill the window, a safety margin costs no throughput.
+  const bool backlog = queue_.cost() - write.cost >= window_bytes(now);
+  const base::Duration needed = backlog ? 2 * latency_ : latency_;
+  return write.deadline - now <= std::min<base::Duration>({needed, 3 * (now - write.arrived), election_timeout_});
 }
 
 std::uint64_t Admission::window_bytes(base::Instant now) {

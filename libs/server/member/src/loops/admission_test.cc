@@ -64,9 +64,9 @@ TEST_CASE_FIXTURE(FullAdmission, "admission: a full queue refuses the newest wri
   CHECK(!admission.next(now));
 }
 
-TEST_CASE_FIXTURE(FullAdmission, "admission: a write near its deadline gives way only to a backlog") {
+TEST_CASE_FIXTURE(FullAdmission, "admission: a write that might just meet its deadline gives way only to a backlog") {
   const auto old = enqueue(1, kMiB, 1000);
-  now += Milliseconds(900);
+  now += Milliseconds(400);
   SUBCASE("alone") {
     admission.release(first, /*applied=*/true, now);
     CHECK(decides(old, Admission::Verdict::kAdmit));
