@@ -88,6 +88,7 @@ etcdpp_add_long_test(shadow_page_older_etcd 3 [[tests/e2e/run shadow_page --olde
 etcdpp_add_long_test(shadow_faults_and_upgrades 8 [[tests/e2e/run shadow_faults --long]])
 etcdpp_add_long_test(disaster_drill 5 [[tests/e2e/run disaster_drill]])
 etcdpp_add_long_test(restore_beside_release 2 [[tests/long/with_release 9df2d3d9 tests/e2e/run restore_isolation]])
+etcdpp_add_long_test(random_histories 3 [[tests/e2e/run random_histories --seed $RANDOM --cases 200 --shadow-of etcd]])
 etcdpp_add_long_test(same_as_botocore 1 [[tests/e2e/run same_as_botocore --seed $RANDOM --cases 300]])
 etcdpp_add_long_test(random_backups_in_garage 3 [[tests/e2e/run random_backups --garage --seed $RANDOM --steps 25 --restores 100]])
 
@@ -96,6 +97,7 @@ etcdpp_add_long_test(kubernetes_burnt_site 3 [[tests/kubernetes/run minio --bin 
 etcdpp_add_long_test(kubernetes_objects 3 [[KUBERNETES_N=100 KUBERNETES_SEED=$RANDOM tests/interop/run kubernetes]])
 etcdpp_add_long_test(kubernetes_storage 5 [[tests/interop/run apiserver]])
 etcdpp_add_long_test(kubernetes_undelete 10 [[tests/kubernetes/run undelete --bin $BIN]])
+etcdpp_add_long_test(kubernetes_no_backup 2 [[tests/kubernetes/run no-backup --bin $BIN]])
 etcdpp_add_long_test(kubernetes_kubeadm 5 [[tests/kubernetes/run kubeadm --bin $BIN]])
 etcdpp_add_long_test(kubernetes_flood 3 [[tests/kubernetes/run flood --bin $BIN]])
 etcdpp_add_long_test(kubernetes_shadow 3 [[tests/kubernetes/run shadow --bin $BIN]])

@@ -5,6 +5,7 @@ usage: undelete.py <etcdppctl> <etcdppd>          (the server may also be etcd, 
 """
 
 import base64
+import glob
 import json
 import os
 import random
@@ -14,7 +15,8 @@ import tempfile
 
 from kubernetes_values import deployment, namespace
 from member import ENV, Member, check, check_equal, encoded, end
-from moments import await_archived
+from moments import await_archived, databases, pieces
+from purged_wal import read_records, write_cut_log
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
 WORK = tempfile.mkdtemp(prefix="etcdpp-undelete-")
@@ -159,12 +161,56 @@ def files(store):
     check_equal("no working copy stays", os.listdir(f"{WORK}/tmp"), [])
 
 
+def without_backup(store):
+    store.fill({b"/wal/older": b"lost"})
+    if HAS_ARCHIVE:
+        await_archived(store)
+    purged_objects = pieces(f"{WORK}/chunks")
+    store.fill({b"/kept": b""})
+    begin = int(store.call("/v3/maintenance/status", {})["raftIndex"])
+    objects = {b"/registry/namespaces/shop": namespace(), b"/registry/deployments/shop/web": deployment(1)}
+    old, new = {b"/wal/a": b"old", b"/wal/b": b"old"}, {b"/wal/a": b"new", b"/wal/b": b"new"}
+    store.fill(objects | old, at_once=1)
+    old_revision = store.revision()
+    store.fill(new | {b"/registry/namespaces/shop": namespace(terminating=True)}, at_once=1)
+    for key in ("/registry/deployments/shop/web", "/registry/namespaces/shop", "/wal/older", "/wal/a"):
+        store.ctl("del", key)
+    store.fill({b"/later": b""})
+    store.compact()
+    store.ctl("del", "/wal/b")
+    if HAS_ARCHIVE:
+        await_archived(store)
+    store.end()
+    wal = f"{store.directory}/member/wal"
+    records = list(read_records(glob.glob(f"{wal}/*.wal")[0]))
+    shutil.rmtree(wal)
+    for directory in (wal, f"{WORK}/alone/wal"):
+        write_cut_log(records, begin, directory)
+    for path in purged_objects + databases(f"{WORK}/chunks"):
+        os.remove(path)
+    with Store("empty") as other:
+        for source in (f"{WORK}/alone/wal", *[f"{WORK}/chunks"] * HAS_ARCHIVE):
+            other.undelete("--prefix", "/wal/", "--from", source, says="before the WAL begins")
+            check_equal(f"the keys are back from {source}", other.values(b"/wal/"), new)
+            other.ctl("del", "--prefix", "/wal/")
+        other.undelete("--prefix", "/wal/", "--from", store.directory, code=1, says="lost")
+        check_equal("a compaction in the middle hides no part of the deletion", other.values(b"/wal/"), new)
+        other.undelete("--prefix", "/wal/", "--from", store.directory, f"--rev={old_revision}", "--overwrite")
+        check_equal("a compacted revision is back", other.values(b"/wal/"), old)
+        other.undelete("--namespace", "shop", "--from", store.directory)
+        check_equal("the namespace is back", other.values(b"/registry/"), objects)
+
+
 def main():
     os.mkdir(f"{WORK}/tmp")
     groups = [
         ({}, [odd_keys, living_keys, leases, many_keys, storage_prefix, refusals]),
         ({"--max-txn-ops": 5, "--max-request-bytes": 8000}, [low_limits]),
         ({"--wal-archive": f"{WORK}/archive"} if HAS_ARCHIVE else {}, [files]),
+        (
+            {"--wal-archive": f"{WORK}/chunks", "--wal-archive-interval": "50ms"} if HAS_ARCHIVE else {},
+            [without_backup],
+        ),
     ]
     for flags, tests in groups:
         store = Store(tests[0].__name__, flags)
