@@ -144,7 +144,7 @@ def wal_damaged(cluster, load):
         "it serves again", lambda: "ready to serve" in cluster.shadow.log().split("this member repairs itself")[-1]
     )
     await_match(cluster)
-    check_equal("the repair was local", [report["kind"] for report in reports(cluster.data_dir)], ["rewrite-log"])
+    check_equal("the repair was local", [report["repair"] for report in reports(cluster.data_dir)], ["rewrite-log"])
 
 
 def database_damaged(cluster, load):
