@@ -100,7 +100,7 @@ void compare_ahead(RangeShared& shared, net::CallRef call, TxnRequest txn, std::
   at->call->set_on_cancelled([weak = at->weak_from_this()](net::CancelReason) {
     if (const auto read = weak.lock()) read->cancelled = true;
   });
-  shared.readers.submit({.read = at, .connection = at->call->connection_id(), .keys = keys, .late_at = late_time(*at->call)});
+  shared.readers.submit({.read = at, .connection = at->call->connection_id(), .keys = keys, .late_at = late_time(*at->call, keys)});
 }
 
 }  // namespace etcdpp::server

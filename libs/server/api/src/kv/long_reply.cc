@@ -65,7 +65,7 @@ LongReply::LongReply(RangeShared& shared, net::GrpcCall& call, std::uint64_t key
       how_(std::move(how)),
       connection_(call.connection_id()),
       keys_(keys),
-      late_at_(how_.applied ? base::Instant::max() : late_time(call)) {}
+      late_at_(how_.applied ? base::Instant::max() : late_time(call, keys)) {}
 
 void LongReply::start(RangeShared& shared, net::GrpcCall& call, UnreadAnswer unread, How how) {
   const std::uint64_t keys = estimate_keys(*shared.storage.views().current(), unread);

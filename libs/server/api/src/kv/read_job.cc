@@ -1,6 +1,7 @@
 #include "read_job.h"
 
 #include <algorithm>
+#include <chrono>
 
 #include <etcdpp/mvcc/key_range.h>
 #include <etcdpp/query/range_selector.h>
@@ -13,6 +14,8 @@ namespace {
 constexpr std::uint64_t kCountedPerVisitedKey = 16;
 /// Sorting by value reads each row from the database, which costs as much as visiting this many keys in the index.
 constexpr std::uint64_t kVisitedKeysPerRow = 4;
+/// A generous guess of the time to sort and send one key on a busy member.
+constexpr base::Duration kTimePerVisitedKey = std::chrono::microseconds(3);
 
 template <typename Request>
 std::uint64_t current_keys_in(const mvcc::View& view, const Request& request) {
@@ -60,10 +63,12 @@ std::uint64_t estimate_keys(const mvcc::View& view, const UnreadAnswer& answer) 
   return keys;
 }
 
-base::Instant late_time(const net::GrpcCall& call) {
+base::Instant late_time(const net::GrpcCall& call, std::uint64_t keys) {
   const auto deadline = call.deadline();
   if (!deadline) return base::Instant::max();
-  return *deadline - (*deadline - call.started_at()) / 4;
+  const base::Duration quarter = (*deadline - call.started_at()) / 4;
+  const base::Duration needed = kTimePerVisitedKey * static_cast<std::int64_t>(keys);
+  return *deadline - std::max(quarter, std::min<base::Duration>(needed, 3 * quarter));
 }
 
 }  // namespace etcdpp::server

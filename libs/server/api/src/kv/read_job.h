@@ -18,7 +18,8 @@ std::uint64_t estimate_keys(const mvcc::View& view, const etcdserverpb::Compare&
 std::uint64_t estimate_keys(const mvcc::View& view, const etcdserverpb::TxnRequest& txn);
 std::uint64_t estimate_keys(const mvcc::View& view, const UnreadAnswer& answer);
 
-/// ReadJob::late_at: the time when only a quarter of the call's timeout is left, or never if it has no deadline.
-base::Instant late_time(const net::GrpcCall& call);
+/// ReadJob::late_at: the time when a quarter of the call's timeout is left, or up to three quarters if so many keys may
+/// need it. A call without a deadline is never late.
+base::Instant late_time(const net::GrpcCall& call, std::uint64_t keys);
 
 }  // namespace etcdpp::server
