@@ -86,6 +86,7 @@ etcdpp_add_long_test(random_backups 10 [[tests/e2e/run random_backups --seed $RA
 etcdpp_add_long_test(restores_through_long_outages 17 [[OUTAGE_SECONDS=310 tests/e2e/run restore_failures]])
 etcdpp_add_long_test(shadow_page_older_etcd 3 [[tests/e2e/run shadow_page --older]])
 etcdpp_add_long_test(shadow_faults_and_upgrades 8 [[tests/e2e/run shadow_faults --long]])
+etcdpp_add_long_test(shadow_setups 1 [[tests/e2e/run shadow_setups]])
 etcdpp_add_long_test(disaster_drill 5 [[tests/e2e/run disaster_drill]])
 etcdpp_add_long_test(restore_beside_release 2 [[tests/long/with_release 9df2d3d9 tests/e2e/run restore_isolation]])
 etcdpp_add_long_test(random_histories 3 [[tests/e2e/run random_histories --seed $RANDOM --cases 200 --shadow-of etcd]])

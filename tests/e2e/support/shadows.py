@@ -92,7 +92,7 @@ class Shadowed(Members):
         wait_until(f"the shadow logs {words!r}", lambda: words in self.shadow.log(), 120, self.shadow.log)
 
     def shadow_report(self):
-        return json.loads(self.run(self.ctl, "shadow", "report", "-w", "json")[1] or "{}")
+        return json.loads(self.run(self.ctl, "--command-timeout=60s", "shadow", "report", "-w", "json")[1] or "{}")
 
     def terms(self):
         return [self.status_of(self.all[name])["raftTerm"] for name in VOTERS]
