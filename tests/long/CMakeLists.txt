@@ -44,6 +44,7 @@ etcdpp_add_long_test(reproducible 15 [[tests/toolchains/reproducible]])
 etcdpp_add_long_test(reproducible_arm64 15 [[tests/toolchains/reproducible --arch arm64]])
 
 # Clusters of real processes
+etcdpp_add_long_test(lagging_member_memory 2 [[tests/e2e/run lagging_member_memory]])
 etcdpp_add_long_test(rolling_upgrade 12 [[tests/long/with_release 065711e tests/e2e/run rolling_upgrade]])
 etcdpp_add_long_test(users_upgrade 1 [[tests/long/with_release 065711e tests/e2e/run users_upgrade]])
 etcdpp_add_long_test(way_back 1 [[tests/long/with_release ce56b59d tests/e2e/run local_repairs]])
