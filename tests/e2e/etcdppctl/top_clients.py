@@ -49,6 +49,12 @@ def holders(reading):
     return {row["address"]: (row["watchers"], row["leases"]) for row in (reading["usage"] or {}).get("holders", [])}
 
 
+def has_precise_rates(reading):
+    """The JSON has three decimals, which is too few to divide tiny rates."""
+    writes = sum(row["writesPerSecond"] for row in reading["prefixes"])
+    return min(writes, reading["usage"]["reads"][0]["perSecond"]) >= 0.5
+
+
 def check_manual(members):
     for command, lines in page.steps(DOCUMENT.read_text()):
         line = command.replace("etcdppctl", f"etcdppctl --endpoints {members.endpoints[0]}")
@@ -70,7 +76,7 @@ def check_traffic(members):
         reading = await_reading(
             "each prefix has its client, and top watches nothing",
             members,
-            lambda it: {table: top_clients(it, table) for table in wanted} == wanted,
+            lambda it: {table: top_clients(it, table) for table in wanted} == wanted and has_precise_rates(it),
         )
         row = next(it for it in reading["usage"]["clients"] if it["address"] == reader.address)
         check_equal("the reader's name", (row["agent"], row["member"], row["user"]), ("reports/2.1", "m1", ""))

@@ -2,7 +2,9 @@
 
 import http.client
 import json
+import socket
 import threading
+from contextlib import suppress
 
 from member import encoded
 
@@ -36,23 +38,28 @@ class NamedClient:
         return self
 
     def watch(self, prefix, count):
-        """Returns when the watchers exist. Their events are never read."""
+        """Returns when the watchers exist. Their events are discarded."""
         self.link.request(
             "POST", "/v3/watch", json.dumps({"create_request": prefix_range(prefix)}) * count, self.headers
         )
-        self._stream = self.link.getresponse()
+        stream = self.link.getresponse()
         while count:
-            count -= json.loads(self._stream.readline())["result"].get("created", False)
-        return self
+            count -= json.loads(stream.readline())["result"].get("created", False)
 
-    def stop(self):
-        self._stopped.set()
+        def discard():
+            with suppress(OSError, http.client.HTTPException):
+                while stream.readline():
+                    pass
+
+        threading.Thread(target=discard, daemon=True).start()
+        return self
 
     def __enter__(self):
         return self
 
     def __exit__(self, *_):
-        self.stop()
+        self._stopped.set()
         if self._thread:
             self._thread.join()
-        self.link.close()
+        self.link.sock.shutdown(socket.SHUT_RDWR)
+        self.link.sock.close()
