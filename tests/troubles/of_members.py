@@ -16,6 +16,8 @@ class AnyNewMember(Trouble):
         self.subjects = {self.new.name}
         urls = f"{world.members[0].flags['initial-cluster']},{self.new.name}={self.new.peer_url}"
         self.new.flags |= {"initial-cluster": urls, "initial-cluster-state": "existing"}
+        if quota := world.members[0].flags.get("quota-backend-bytes"):
+            self.new.flags["quota-backend-bytes"] = quota
         world.members.append(self.new)
         world.ids[self.new.name] = int(await_that("the list has the new member", self.entry)["ID"])
 

@@ -24,6 +24,7 @@ class AnyQuota(Trouble):
 
     def fill(self, key):
         """Writes to the keys that `key` makes of a number, until the alarm is raised."""
+        self.subjects = {member.name for member in self.limited()}
         # A member compares the requests that it takes with its own quota.
         member, numbers = self.limited()[0], itertools.count()
 
