@@ -143,7 +143,7 @@ class ReceiveShare {
       ReceiveShare* next = share->next_;
       const bool last = share == stop;
       // In a long backlog, the oldest call is always about to time out. Serving it first would let no call succeed.
-      ReceiveGrant& grant = budget_.backlogged_ && share->first_->is_late() ? *share->last_ : *share->first_;
+      ReceiveGrant& grant = share->first_->is_late() ? *share->last_ : *share->first_;
       if (share->fits(grant.size_)) {
         share->unlink(grant);
         share->take(grant);
