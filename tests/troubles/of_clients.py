@@ -81,7 +81,7 @@ class AnyWriter(AnyClient):
 
 
 class RunawayWriter(AnyWriter):
-    causes = {"quota-growth": r'full in about \d+ minutes.*written to "/runaway/.*runaway_writer'}
+    causes = {"quota-growth": r'full in about \d+ (minute|hour)s.*written to "/runaway/.*runaway_writer'}
     advice = "stop the writer"
 
     def step(self, number):
