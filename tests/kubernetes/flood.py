@@ -3,6 +3,7 @@
 import datetime
 import http.client
 import json
+import os
 import ssl
 import threading
 import time
@@ -16,10 +17,10 @@ from processes import await_that, say
 from sides.clusters import written_bytes
 from three_members import NAMES, Members, plain_flags
 
-# The open writes are 20 s of work for these disks, which write each object twice. The controller manager gives up
-# a request after 5 s, and its leadership after 10 s. Faster disks would need more processors for the API server.
-DISK = "2000,5"
-WRITERS, OBJECT_BYTES = 100, 500_000
+# The open writes are 10 s of work for these disks, which write each object twice. The controller manager gives up
+# a request after 5 s, and its leadership after 10 s.
+DISK = "2000," + os.environ.get("FLOOD_DISK_MB", "20")
+WRITERS, OBJECT_BYTES = 200, 500_000
 # This is longer than the 50 s after which a silent node counts as unreachable.
 FLOOD_SECONDS = 60
 # A kubelet renews its lease every 10 s, and waits as long for the response.
@@ -75,7 +76,7 @@ def renew(api, number, stop):
 def write(api, number, stop):
     statuses = Counter()
     large = {"metadata": {"generateName": "flood-"}, "data": {"value": "v" * OBJECT_BYTES}}
-    stop.wait(number / 20)
+    stop.wait(number / 40)
     while not stop.wait(0.1):
         statuses[send(api, "POST", "/api/v1/namespaces/default/configmaps", large)] += 1
     return statuses
