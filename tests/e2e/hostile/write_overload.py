@@ -84,6 +84,7 @@ def overload(member, peer, cleanup):
     cleanup.callback(loader.kill)
     wait_until("the loader's share of the queue is full", lambda: admission(member, "queued_writes") == 4)
     check_probes(member)
+    loader.send_signal(signal.SIGSTOP)  # it would give up after 30 s of silence
     abandon_writes(member, holder["lease"])
 
     pending = metric(member, "etcd_server_proposals_pending")
@@ -93,6 +94,7 @@ def overload(member, peer, cleanup):
     quiet = Call(member.port, b"Put", put_request(b"quiet", LARGE))
     wait_until("the quiet client waits", lambda: admission(member, "queued_writes") == 5)
 
+    loader.send_signal(signal.SIGCONT)
     peer.process.send_signal(signal.SIGCONT)
     revision = first(first(quiet.answer(120), 1), 3)
     check_equal("only one window of the load precedes it", count(member, "bench", revision=revision), 3)
@@ -106,10 +108,13 @@ def overload(member, peer, cleanup):
 def main():
     with Members(CTL, SERVER, count=2, start=False) as members, contextlib.ExitStack() as cleanup:
         members.start("m1", FLAGS)
-        members.start("m2")
+        members.start("m2")  # its short election timeout brings about the first election
         members.await_serving("m1", "m2")
-        members.make_leader("m2")
-        overload(members.all["m1"], members.all["m2"], cleanup)
+        members.make_leader("m1")
+        members.stop("m2")
+        members.serve("m2", flags=FLAGS)
+        members.make_leader("m1")
+        overload(members.all["m2"], members.all["m1"], cleanup)
 
 
 main()
