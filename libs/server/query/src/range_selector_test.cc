@@ -1,7 +1,7 @@
 #include <etcdpp/query/range_selector.h>
 
 #include <algorithm>
-#include <chrono>
+#include <ctime>
 
 #include <doctest/doctest.h>
 
@@ -136,7 +136,7 @@ TEST_CASE("range selector: long values that are equal, or nearly, are sorted wit
   }
   txn.end();
   filled.publish();
-  const auto begin = std::chrono::steady_clock::now();
+  const std::clock_t begin = std::clock();
   for (const auto order : {RangeRequest::ASCEND, RangeRequest::DESCEND}) {
     for (const std::int64_t limit : {0, 1, 700}) {
       RangeRequest request;
@@ -148,7 +148,7 @@ TEST_CASE("range selector: long values that are equal, or nearly, are sorted wit
       REQUIRE(in_slices(filled, request, random).SerializeAsString() == model(filled, request).SerializeAsString());
     }
   }
-  CHECK(std::chrono::steady_clock::now() - begin < std::chrono::seconds(120));
+  CHECK(std::clock() - begin < 120 * CLOCKS_PER_SEC);
 }
 
 TEST_CASE("range selector: plain ranges, counts and single keys do not need one") {
