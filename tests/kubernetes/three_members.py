@@ -28,7 +28,7 @@ class Members:
         self.lab, self.credentials = lab, credentials
         cluster = ",".join(f"{name}={each['initial-advertise-peer-urls']}" for name, each in flags.items())
         self.flags = {name: each | {"initial-cluster": cluster} for name, each in flags.items()}
-        self.processes = {}
+        self.processes, self.ready_before = {}, {}
         for name in flags:
             self.start(name, program)
         self.await_health()
@@ -45,7 +45,12 @@ class Members:
         return ",".join(self.flags[name]["advertise-client-urls"] for name in names or self.flags)
 
     def start(self, name, program):
+        self.ready_before[name] = self.times_ready(name)
         self.processes[name] = self.lab.start(name, program, self.flags[name])
+
+    def times_ready(self, name):
+        log = self.lab.folder / f"{name}.log"
+        return log.read_bytes().count(b"ready to serve client requests") if log.exists() else 0
 
     def stop(self, name, kill=False):
         process = self.processes.pop(name)
@@ -63,6 +68,9 @@ class Members:
         def healthy():
             for name, process in self.processes.items():
                 assert process.poll() is None, f"{name} has ended; see {name}.log"
+            # etcdppctl tries TLS at a port that stays silent, and the member would log that as a protocol error.
+            if any(self.times_ready(name) == self.ready_before.get(name, 0) for name in self.processes):
+                return False
             return self.lab.attempt("etcdppctl", *self.arguments("endpoint", "health")).returncode == 0
 
         await_that("all members are healthy", healthy)
