@@ -11,6 +11,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -24,8 +25,8 @@ WORK = tempfile.mkdtemp(prefix="etcdpp-failing-disk-")
 SECONDS = 60
 
 
-def start(name):
-    return Member(CTL, SERVER, os.path.join(WORK, name)).must_be_ready()
+def start(name, flags=()):
+    return Member(CTL, SERVER, os.path.join(WORK, name), flags).must_be_ready()
 
 
 def fails(name, inject, words):
@@ -68,7 +69,11 @@ def fails(name, inject, words):
 def run_while_the_disk_hangs(what, member, seconds, command):
     """One sync of the log hangs for that long. strace cannot limit it to one, because it counts the calls of each thread by themselves."""
     tracer = Tracer(member, "fdatasync:delay_enter=600000000")
+    # A client that is still building its requests sends nothing more, and the member would drop those that it has begun.
+    member.process.send_signal(signal.SIGSTOP)
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=ENV) as client:
+        wait_until(f"{what}: the client waits", lambda: read(f"/proc/{client.pid}/stat").split()[2] == "S")
+        member.process.send_signal(signal.SIGCONT)
         wait_until(f"{what}: a sync hangs", lambda: "fdatasync(" in read(tracer.path))
         time.sleep(seconds)
         check(f"{what}: no answer before the disk's", client.poll() is None)
@@ -92,7 +97,7 @@ def floods():
     if not os.access(generator, os.X_OK):
         print(f"SKIPPED: puts while the disk hangs: there is no {generator}")
         return
-    member = start("flood")
+    member = start("flood", {"--election-timeout": "30000"})  # the puts may then wait for 65 s
     done = run_while_the_disk_hangs("flood", member, 3, [generator, "--connect", f"127.0.0.1:{member.port}", "--connections", "60", "--streams", "300",
                                                          "--calls", "300", "--value-bytes", "1000000"])
     answer = json.loads(done.stdout) if done.stdout.startswith("{") else {}
