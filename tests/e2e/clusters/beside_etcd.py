@@ -29,6 +29,11 @@ with Members(CTL, SERVER, servers={"m1": f"{TOOLS}/etcd"}) as members:
         check(f"etcd refuses {request}", code != 0 and verdict in err, err)
     for name, member in members.all.items():
         check_equal(f"{name} serves", member.ctl("put", "a", name), (0, "OK\n"))
+    # Our leader marks the entry of an expired lease, and etcd must apply that entry too.
+    members.make_leader("m2")
+    etcd = members.all["m1"]
+    check_equal("etcd grants a lease", etcd.call("/v3/lease/grant", {"ID": 7, "TTL": 1}).get("ID"), "7")
+    wait_until("the lease expires at etcd", lambda: etcd.ctl("lease", "list") == (0, "found 0 leases\n"))
     wait_until("the cluster is well", lambda: not members.report()["problems"], detail=members.report)
     programs = {member["name"]: member["program"] for member in members.report()["members"]}
     check_equal("the programs", programs, {"m1": "etcd", "m2": "etcdpp", "m3": "etcdpp"})
