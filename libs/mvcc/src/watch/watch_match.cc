@@ -16,7 +16,8 @@ bool WatchHub::may_exceed_limit(const WatcherSet& set, const RevisionEvents& rev
   return set.size() > 1 && revision.size() * set.size() > match_limit(revision);
 }
 
-void WatchHub::thin_out(const WatcherSet& set, const RevisionEvents& revision, const Watcher* spared, const std::function<void(Watcher&)>& evict) {
+void WatchHub::thin_out(const WatcherSet& set, const RevisionEvents& revision, const Watcher* spared,
+                        const std::function<void(Watcher&)>& evict) {
   const std::size_t limit = match_limit(revision), share = std::max<std::size_t>(1, limit / set.size());
   ++pass_;
   std::size_t matches = 0;
