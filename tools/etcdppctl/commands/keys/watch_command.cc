@@ -128,6 +128,8 @@ class InteractiveWatch {
   InteractiveWatch(Session& session, client::Client& client) : session_(session), stream_(client) {}
 
   Outcome<> run() {
+    // Otherwise each read would flush standard output, which the other thread writes.
+    session_.io.in.tie(nullptr);
     std::jthread reader([this] { read_events(); });
     Outcome<> outcome = read_lines();
     stream_.close();
