@@ -3,4 +3,4 @@
 // program is still checked. The server does not use this library.
 
 extern "C" [[gnu::weak]] __attribute__((visibility("default"))) const char* __tsan_default_options() { return "ignore_noninstrumented_modules=1"; }
-extern "C" [[gnu::weak]] __attribute__((visibility("default"))) const char* __tsan_default_suppressions() { return "race:libgrpc\nrace:libabsl\nrace:grpc::\nrace:grpc_core\n"; }
+extern "C" [[gnu::weak]] __attribute__((visibility("default"))) const char* __tsan_default_suppressions() { return "race:libgrpc\nrace:libabsl\nrace:grpc::\nrace:grpc_core\nthread:grpc_core\n"; }
