@@ -45,6 +45,8 @@ struct HostileServer : TestServer {
     });
     http.handle("/health", [](HttpExchangePtr exchange) { exchange->respond(HttpResponse::json(200, "{}")); });
   }
+  /// For cases that keep a slow machine busy for longer than the timeouts above.
+  void use_long_timeouts() { limits.preface_timeout = limits.header_timeout = limits.message_timeout = limits.write_timeout = 60s; }
   void check_alive() {
     TestClient client(port());
     CHECK(client.call("/t.T/Echo", "alive").messages() == std::vector<std::string>{"alive"});
@@ -142,6 +144,7 @@ TEST_CASE("hostile: every cut of a good conversation leaves the server alone") {
 
 TEST_CASE("hostile: a PING for all data that came is no flood") {
   HostileServer server;
+  server.use_long_timeouts();
   server.limits.control_burst = 50;
   server.limits.control_per_second = 1;
   server.start();
@@ -195,6 +198,7 @@ TEST_CASE("hostile: floods of PING, SETTINGS, PRIORITY and empty DATA meet GOAWA
 
 TEST_CASE("hostile: rapid reset, and streams that make the server reset, meet GOAWAY") {
   HostileServer server;
+  server.use_long_timeouts();
   server.limits.reset_burst = 200;
   server.limits.resets_per_second = 10;
   server.start();
@@ -352,7 +356,7 @@ TEST_CASE("hostile: a SETTINGS frame costs what it makes the server do") {
 
 TEST_CASE("hostile: requests that are large once decoded take turns, and none is lost") {
   HostileServer server;
-  server.limits.message_timeout = 20s;
+  server.use_long_timeouts();
   server.start();
   TestClient client(server.port());
   const std::string squeezed = grpc_frame(gzip(std::string(700'000, 'z')), true);
@@ -477,7 +481,7 @@ TEST_CASE("hostile: who does not read answers is given up, at the stream and at 
 
 TEST_CASE("hostile: many large messages at once share a budget and all arrive") {
   HostileServer server;
-  server.limits.message_timeout = 20s;
+  server.use_long_timeouts();
   server.limits.receive_budget_per_thread = 3u << 20;
   server.limits.receive_budget_per_connection = 2500'000;
   server.start();

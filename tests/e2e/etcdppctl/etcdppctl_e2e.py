@@ -203,10 +203,10 @@ def watches():
 
 def survives_restart(server):
     start = next_revision()
-    lease = run("lease", "grant", "6")[1].split()[1]
+    lease = run("lease", "grant", "45")[1].split()[1]  # under tsan, the restart can take 20 s
     run("put", "held", "by the lease", "--lease", lease)
     renewals = Background("lease", "keep-alive", lease)
-    renewed = f"lease {lease} keepalived with TTL(6)\n"
+    renewed = f"lease {lease} keepalived with TTL(45)\n"
     renewals.wait("lease keep-alive: the first renewal", lambda text: text == renewed)
     watch = Background("watch", "r", "--prefix", "--rev", str(start))
     run("put", "r1", "before")
