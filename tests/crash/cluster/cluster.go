@@ -348,9 +348,13 @@ func whenHealthy(ctx context.Context, change func() error) error {
 // Join adds a member to the running cluster, and starts it with an empty directory.
 func (c *Cluster) Join(ctx context.Context, through *Member, program string, learner bool) (*Member, error) {
 	// A change that goes to a leader which has just died is lost, and its client waits in vain.
-	if _, err := c.Leader(ctx); err != nil {
+	leader, err := c.Leader(ctx)
+	if err != nil {
 		return nil, err
 	}
+	// Raft also ignores it until a new leader has applied its log. A linearizable read waits for that. If the read
+	// fails, the change reports what is wrong.
+	_, _ = leader.client.Get(ctx, "any")
 	door, ports, err := c.newPorts(c.newName())
 	if err != nil {
 		return nil, err
