@@ -42,8 +42,8 @@ class ThreadUsage {
 
   void count_write(const net::GrpcCall& call, const etcdserverpb::PutRequest& request);
   void count_write(const net::GrpcCall& call, const etcdserverpb::DeleteRangeRequest& request);
-  /// The outcome is not known yet. This counts the writes of the success branch, or else those of the failure branch,
-  /// and returns whether there were any.
+  /// A transaction is counted before it is known which branch will run. This counts the writes of its success branch,
+  /// or those of the failure branch if there are none. It returns whether it has counted any.
   bool count_write(const net::GrpcCall& call, const etcdserverpb::TxnRequest& request);
   void count_stream_request(const net::GrpcCall& call, std::size_t bytes);
   void count_stream_response(const net::GrpcCall& call, std::size_t bytes);

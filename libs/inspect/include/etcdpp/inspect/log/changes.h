@@ -50,7 +50,7 @@ struct Change {
   /// The key certainly existed before.
   bool existed = false;
 
-  /// The bounds of the revision, and the position within it if that is known.
+  /// The lowest and highest revision that this change can have, and its position within that revision, if known.
   std::int64_t min_revision = 0;
   std::int64_t max_revision = 0;
   std::optional<std::int64_t> sub_revision{};
