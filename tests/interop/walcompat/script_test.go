@@ -137,10 +137,10 @@ func (m *member) firstPart(t *testing.T, conn *grpc.ClientConn) {
 		}
 	}
 	// A lease that runs out: the server revokes it through the log.
-	if _, err := lease.LeaseGrant(ctx, &pb.LeaseGrantRequest{ID: 12, TTL: 2}); err != nil {
+	if _, err := lease.LeaseGrant(ctx, &pb.LeaseGrantRequest{ID: expiringLease, TTL: 2}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := kv.Put(ctx, &pb.PutRequest{Key: []byte("fleeting"), Lease: 12}); err != nil {
+	if _, err := kv.Put(ctx, &pb.PutRequest{Key: []byte("fleeting"), Lease: expiringLease}); err != nil {
 		t.Fatal(err)
 	}
 	for deadline := time.Now().Add(harness.CallTimeout); ; time.Sleep(50 * time.Millisecond) {

@@ -131,6 +131,9 @@ func head(t *testing.T, segment []byte, count int) (records []record) {
 	return records
 }
 
+// expiringLease is the only lease that the script lets expire.
+const expiringLease = 12
+
 func compareWAL(t *testing.T, subject, reference *member) {
 	mine, theirs := readLog(t, subject.dataDir), readLog(t, reference.dataDir)
 	if difference := cmp.Diff(theirs.files, mine.files); difference != "" {
@@ -162,6 +165,10 @@ func compareWAL(t *testing.T, subject, reference *member) {
 		// etcd logs the unknown fields of a request, and we must not (docs/formats/log-entries.md).
 		x := decode(t, a, myLeases, proto.UnmarshalOptions{})
 		y := decode(t, b, theirLeases, proto.UnmarshalOptions{DiscardUnknown: true})
+		// We mark the revocation of an expired lease, and nothing else, by repeating the header's ID.
+		if request, ok := y.(*pb.InternalRaftRequest); ok && request.GetLeaseRevoke().GetID() == expiringLease {
+			request.ID = request.Header.GetID()
+		}
 		same := a.GetIndex() == b.GetIndex() && a.GetTerm() == b.GetTerm() && a.GetType() == b.GetType() &&
 			// Ours always has its type, since etcd's own dump tool falls over without (docs/formats/wal.md).
 			a.Type != nil && bytes.Equal(a.Data, nil) == bytes.Equal(b.Data, nil) && proto.Equal(x, y)
@@ -213,6 +220,9 @@ func decode(t *testing.T, e *raftpb.Entry, leases map[int64]int64, options proto
 		t.Fatalf("request at index %d: %v", e.GetIndex(), err)
 	}
 	if request.Header.GetID() != 0 {
+		if request.ID == request.Header.ID {
+			request.ID = 1
+		}
 		request.Header.ID = 1
 	}
 	if request.Put != nil {
