@@ -54,7 +54,9 @@ void RaftLoop::tick() {
     // DiskMonitor knows whether another member would do better.
     if (ports_.member.disk.load().own >= DiskSpace::kReserve) return;
     const base::Duration uncommitted(ports_.member.uncommitted_for.load(std::memory_order_relaxed));
-    const bool waits = uncommitted > (apply_->waits_for_commit() ? base::Duration::zero() : MemberState::kLateCommit);
+    // Two commits may be pending, with up to three syncs each. On a busy disk, each takes as long as a sync of the WAL.
+    const base::Duration expected = 6 * wal_->recent_sync();
+    const bool waits = uncommitted - expected > (apply_->waits_for_commit() ? base::Duration::zero() : MemberState::kLateCommit);
     const auto successor = standstill_.look(now, status, waits);
     if (!successor) return;
     ports_.logger.warn("this leader's disk stands still, and the others go on; handing over the leadership", {{"new-leader", base::hex(*successor)}});

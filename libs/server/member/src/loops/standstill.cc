@@ -1,23 +1,25 @@
 #include <etcdpp/member/loops/standstill.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace etcdpp::server {
 
 std::optional<raft::NodeId> Standstill::look(base::Instant now, const raft::Status& status, bool apply_waits) {
   const auto own = std::ranges::find(status.progress, status.id, &raft::ProgressStatus::id);
   // Only a leader knows the progress of the members.
-  const bool leads = own != status.progress.end();
-  if (!leads || own->match >= log_end_) {
-    log_end_ = status.last_index;
+  const raft::Term term = status.hard_state.term;
+  const bool has_led = std::exchange(term_, term) == term && own != status.progress.end();
+  if (!has_led || own->match >= awaited_) {
+    awaited_ = status.committed;
     log_moved_at_ = now;
   }
-  if (!leads || !apply_waits || apply_moved_at_ == base::Instant{}) apply_moved_at_ = now;
+  if (!has_led || !apply_waits) apply_moved_at_ = now;
   const bool log_hangs = now - log_moved_at_ > patience_;
   if (!log_hangs && now - apply_moved_at_ <= patience_) return std::nullopt;
   if (status.lead_transferee != raft::kNone) return std::nullopt;
 
-  const raft::Index wanted = log_hangs ? log_end_ : status.committed;
+  const raft::Index wanted = log_hangs ? awaited_ : status.committed;
   // If only the database hangs, this member still replicates and votes.
   std::size_t voters = 0, have_it = log_hangs ? 0 : 1;
   const raft::ProgressStatus* best = nullptr;

@@ -9,7 +9,7 @@ namespace {
 struct Leader {
   server::Standstill standstill{std::chrono::milliseconds(1000)};
   base::Instant now{std::chrono::seconds(5)};
-  raft::Status status{.id = 1, .committed = 10, .last_index = 10};
+  raft::Status status{.id = 1, .hard_state = {.term = 2}, .committed = 10, .last_index = 10};
 
   explicit Leader(std::vector<raft::Index> matches) {
     for (raft::NodeId id = 1; const raft::Index match : matches) status.progress.push_back({.id = id++, .match = match, .recent_active = true});
@@ -26,15 +26,14 @@ TEST_CASE("standstill: a leader whose log hangs hands over to the most advanced 
   Leader leader({10, 10, 10});
   CHECK_FALSE(leader.after(0));
   leader.status.last_index = 20;
-  leader.status.progress[1].match = 18;
   leader.status.progress[2].match = 20;
   CHECK_FALSE(leader.after(100));
-  CHECK_FALSE(leader.after(900));
   // Only one of the others has the entries.
-  CHECK_FALSE(leader.after(200));
-  leader.status.progress[1].match = 20;
-  leader.status.last_index = 25;
-  leader.status.progress[2].match = 25;
+  CHECK_FALSE(leader.after(2000));
+  leader.status.committed = leader.status.progress[1].match = 20;
+  leader.status.last_index = leader.status.progress[2].match = 25;
+  CHECK_FALSE(leader.after(100));
+  CHECK_FALSE(leader.after(1000));
   CHECK(leader.after(100) == 3);
   leader.status.lead_transferee = 3;
   CHECK_FALSE(leader.after(100));
@@ -69,4 +68,24 @@ TEST_CASE("standstill: a leader hands over if apply waits for the database") {
   // A follower has nothing to hand over.
   leader.status.progress.clear();
   CHECK_FALSE(leader.after(5000, true));
+}
+
+TEST_CASE("standstill: a leader stays if all disks are busy, and its own is a little behind") {
+  Leader leader({10, 10, 10});
+  for (raft::Index index = 20; index < 100; index += 10) {
+    leader.status.last_index = index;
+    for (int tick = 0; tick < 30; ++tick) {
+      if (tick == 22) leader.status.committed = leader.status.progress[1].match = leader.status.progress[2].match = index;
+      CHECK_FALSE(leader.after(100));
+    }
+    leader.status.progress[0].match = index;
+  }
+}
+
+TEST_CASE("standstill: the time before an election does not count against the leader") {
+  Leader leader({10, 10, 10});
+  CHECK_FALSE(leader.after(0));
+  leader.status.hard_state.term += 2;
+  CHECK_FALSE(leader.after(60'000, true));
+  CHECK(leader.after(1100, true));
 }

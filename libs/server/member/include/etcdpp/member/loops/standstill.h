@@ -10,9 +10,9 @@ namespace etcdpp::server {
 /// Notices that this leader stands still while a majority of the others go on, and says who should lead instead.
 ///
 /// Heartbeats do not wait for the disk, so nobody else would notice a leader whose disk hangs. It would lead for ever, and answer nothing.
-/// It stands still if its own log has not synced an entry for an election timeout, if apply has waited that long for the database, or if
-/// a commit is so late that other members get no snapshots. If the others have not synced these entries either, nobody is better: their
-/// storage hangs, too, or there are too few of them.
+/// It stands still if its own log still lacks an entry one election timeout after the others have committed it, if apply has waited that long
+/// for the database, or if a commit is so late that other members get no snapshots. If the disks of the others are just as slow, or there are
+/// too few of them, nobody is better.
 ///
 /// Threads: the raft loop, at each tick.
 class Standstill {
@@ -24,8 +24,9 @@ class Standstill {
 
  private:
   const base::Duration patience_;
-  // This index was the last one of the log when the log was last seen to move.
-  raft::Index log_end_ = 0;
+  raft::Term term_ = 0;
+  // The commit index at log_moved_at_.
+  raft::Index awaited_ = 0;
   base::Instant log_moved_at_{};
   base::Instant apply_moved_at_{};
 };
