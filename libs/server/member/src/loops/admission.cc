@@ -10,7 +10,8 @@ namespace etcdpp::server {
 Admission::Admission(const AdmissionLimits& limits, base::Duration election_timeout)
     : limits_(limits),
       election_timeout_(election_timeout),
-      slot_length_(election_timeout / 4 / static_cast<int>(kSlots)) {}
+      slot_length_(election_timeout / 4 / static_cast<int>(kSlots)),
+      unloaded_latency_(election_timeout) {}
 
 std::optional<Admission::Permit> Admission::try_admit(std::uint64_t connection, std::size_t bytes, base::Instant now) {
   const std::uint64_t cost = bytes + kOverheadBytes;
@@ -39,6 +40,9 @@ void Admission::release(const Permit& permit, bool applied, base::Instant now) {
   if (!permit.from_reserve)
     latency_ = std::max<base::Duration>(now - permit.admitted_at, applied ? latency_ - latency_ / 16 : latency_);
   if (!applied) return;
+  // While other writes are open, a higher latency may come from them, and says nothing about the distance.
+  const base::Duration max_rise = in_flight_bytes() == 0 && queue_.empty() ? slot_length_ / 4 : base::Duration::zero();
+  unloaded_latency_ = std::min<base::Duration>(now - permit.admitted_at, unloaded_latency_ + max_rise);
   advance_to(now);
   applied_[slot_] += permit.cost;
   applied_sum_ += permit.cost;
@@ -74,7 +78,11 @@ bool Admission::is_too_late(const Waiting& write, base::Instant now) {
 
 std::uint64_t Admission::window_bytes(base::Instant now) {
   advance_to(now);
-  return std::clamp(applied_sum_, limits_.min_window_bytes, limits_.max_window_bytes);
+  // A window that lasts for three round trips can still grow quickly.
+  const auto slots = static_cast<std::uint64_t>(
+      std::clamp<base::Duration::rep>(3 * unloaded_latency_ / slot_length_ + 1, kSlots / 2, kSlots));
+  const std::uint64_t wanted = std::max(applied_sum_, limits_.min_window_bytes) * slots / kSlots;
+  return std::clamp<std::uint64_t>(wanted, 1, limits_.max_window_bytes);
 }
 
 void Admission::advance_to(base::Instant now) {

@@ -31,11 +31,27 @@ TEST_CASE_FIXTURE(FullAdmission, "admission: the window follows what was applied
   CHECK(admission.window_bytes(now) == 2 * kMiB);
   admission.release(*admission.try_admit(1, 5 * kMiB, now), /*applied=*/true, now);
   now += Milliseconds(200);
-  CHECK(admission.window_bytes(now) == 5 * kMiB + Admission::kOverheadBytes);
-  admission.release(*admission.try_admit(1, 20 * kMiB, now), /*applied=*/true, now);
+  CHECK(admission.window_bytes(now) == (5 * kMiB + Admission::kOverheadBytes) / 2);
+  admission.release(*admission.try_admit(1, 40 * kMiB, now), /*applied=*/true, now);
   CHECK(admission.window_bytes(now) == 16 * kMiB);
-  CHECK(admission.window_bytes(now + Milliseconds(250)) == 2 * kMiB);
+  CHECK(admission.window_bytes(now + Milliseconds(250)) == kMiB);
   CHECK(admission.in_flight_bytes() == 0);
+}
+
+TEST_CASE_FIXTURE(FullAdmission, "admission: distance widens the window, but the latency of a backlog does not") {
+  const auto window_after_writes_of = [&](int latency_ms) {
+    for (int i = 0; i < 20; ++i) {
+      const Admission::Permit permit = *admission.try_admit(2, 100, now);
+      now += Milliseconds(latency_ms);
+      admission.release(permit, /*applied=*/true, now);
+    }
+    return admission.window_bytes(now);
+  };
+  CHECK(window_after_writes_of(2) == kMiB);
+  CHECK(window_after_writes_of(100) == kMiB);
+  admission.release(first, /*applied=*/false, now);
+  CHECK(window_after_writes_of(100) == 2 * kMiB);
+  CHECK(window_after_writes_of(2) == kMiB);
 }
 
 TEST_CASE_FIXTURE(FullAdmission, "admission: small writes pass a full window, but not their own connection's queue") {
