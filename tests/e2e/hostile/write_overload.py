@@ -97,7 +97,9 @@ def overload(member, peer, cleanup):
     loader.send_signal(signal.SIGCONT)
     peer.process.send_signal(signal.SIGCONT)
     revision = first(first(quiet.answer(120), 1), 3)
-    check_equal("only one window of the load precedes it", count(member, "bench", revision=revision), 3)
+    # The window is 1 to 2 MiB, depending on the latency of the earlier writes.
+    ahead = count(member, "bench", revision=revision)
+    check("only one window of the load precedes it", ahead in (2, 3), ahead)
     check_equal("the loader has no errors", json.loads(loader.communicate(timeout=300)[0])["errors"], 0)
     check_equal("all of its puts are stored", count(member, "bench"), PUTS)
     check_equal("no dropped write is stored", count(member, "gone"), 0)
