@@ -13,7 +13,7 @@ namespace etcdpp::server {
 
 /// The sizes that bound admission control. Only tests and the simulator change them.
 struct AdmissionLimits {
-  std::uint64_t min_window_bytes = 2U << 20;  ///< Near members get half of this too.
+  std::uint64_t min_window_bytes = 2U << 20;  ///< Halved if the members are close to each other.
   std::uint64_t max_window_bytes = 16U << 20;
   /// Room beside the window for writes of up to an eighth of this size, from connections that have nothing queued.
   std::uint64_t reserve_bytes = 256U << 10;
@@ -24,8 +24,8 @@ struct AdmissionLimits {
 ///
 /// Inside raft, a write can be neither overtaken nor cancelled. So only a small window of writes is let in, and the
 /// others wait here, where connections take turns. The window is the cost that was applied in the last quarter of an
-/// election timeout, so it follows the slowest of disk, network and apply. Only distant members need all of that to stay
-/// busy; near ones get half, which halves the wait of a small write. A write of any size enters while any room is left.
+/// election timeout, so it follows the slowest of disk, network and apply. If the members are close to each other,
+/// half of that keeps them busy, so the window is halved. A write of any size enters while any room is left.
 ///
 /// Threads: one at a time; the class is pure. WriteQueue owns it, and keeps the writes themselves.
 class Admission {
@@ -89,7 +89,7 @@ class Admission {
   FairQueue<Waiting> queue_;
   std::uint64_t window_used_ = 0;
   std::uint64_t reserve_used_ = 0;
-  base::Duration latency_{};  // from admission to release; it rises at once and falls slowly
+  base::Duration latency_{};         // from admission to release; it rises at once and falls slowly
   base::Duration unloaded_latency_;  // the same without queueing; it falls at once and rises slowly
 
   // A ring with the cost that was applied in each slot of time.
