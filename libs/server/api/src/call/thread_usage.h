@@ -43,7 +43,7 @@ class ThreadUsage {
   void count_write(const net::GrpcCall& call, const etcdserverpb::PutRequest& request);
   void count_write(const net::GrpcCall& call, const etcdserverpb::DeleteRangeRequest& request);
   /// A transaction is counted before it is known which branch will run. This counts the writes of its success branch,
-  /// or those of the failure branch if there are none. It returns whether it has counted any.
+  /// or, if that has no writes, those of its failure branch. Returns true if it counted a write.
   bool count_write(const net::GrpcCall& call, const etcdserverpb::TxnRequest& request);
   void count_stream_request(const net::GrpcCall& call, std::size_t bytes);
   void count_stream_response(const net::GrpcCall& call, std::size_t bytes);

@@ -46,7 +46,7 @@ class IndexSpill : public std::enable_shared_from_this<IndexSpill> {
   ~IndexSpill();
 
   void start();
-  /// If the index is still in use, it returns to memory, which also frees the file. Call this before the next start().
+  /// Moves the index back into memory if it is still in use, which frees the file. Call this before the next start().
   void end();
 
  private:
