@@ -3,11 +3,13 @@
 The caller has entered its own namespaces (own_network.py), so nothing here is seen or reached from outside.
 """
 
+import contextlib
 import ctypes
 import pathlib
 import socket
 import subprocess
 
+MACHINES = "10.0.0.0/26"
 OPERATOR = "10.0.0.100"
 # What is routed to this address is lost without a word, as at a firewall.
 NOWHERE = "10.0.0.250"
@@ -70,11 +72,21 @@ class Machine:
     def plug(self, plugged):
         ip(f"link set {self.cable} {'master switch' if plugged else 'nomaster'}")
 
-    def socket(self):
-        """A TCP socket of this machine."""
+    def reset_connections(self):
+        """Aborts its connections with the other machines. What they have not delivered is lost."""
+        subprocess.run([*self.prefix, "ss", "--kill", "--tcp", "dst", MACHINES], capture_output=True, check=True)
+
+    @contextlib.contextmanager
+    def visit(self):
+        """What this thread opens meanwhile belongs to this machine."""
         with open("/proc/thread-self/ns/net") as home, open(self.namespace) as there:
             enter(there)
             try:
-                return socket.socket()
+                yield
             finally:
                 enter(home)
+
+    def socket(self):
+        """A TCP socket of this machine."""
+        with self.visit():
+            return socket.socket()

@@ -36,7 +36,7 @@ class Refused(Exception):
     """A member did not answer a request of the generator, or answered with an error."""
 
 
-def eventually(condition, seconds=LIMIT_SECONDS):
+def eventually(condition, seconds=LIMIT_SECONDS, longest_pause=1):
     """The first true result of `condition`, or None. A refusal counts as "not yet"."""
     deadline, pause = time.monotonic() + seconds, 0.05
     while True:
@@ -46,7 +46,7 @@ def eventually(condition, seconds=LIMIT_SECONDS):
         if time.monotonic() > deadline:
             return None
         time.sleep(pause)
-        pause = min(1.5 * pause, 1)
+        pause = min(1.5 * pause, longest_pause)
 
 
 def await_that(what, condition):
@@ -78,7 +78,7 @@ class Member:
             for name in (self.host, self.peer_host):
                 world.network.name(name, self.machine.address)
         self.client_url, self.peer_url = self.url(2379, self.host), self.url(2380, self.peer_host)
-        self.variables = {}
+        self.variables, self.launcher = {}, []
         self.flags = {
             "name": self.name,
             "data-dir": self.directory,
@@ -108,7 +108,7 @@ class Member:
         return join(f"{self.world.folder}/{self.name}-{use}.pem", certificate)
 
     def start(self):
-        words = [self.program, *(f"--{flag}={value}" for flag, value in self.flags.items())]
+        words = [*self.launcher, self.program, *(f"--{flag}={value}" for flag, value in self.flags.items())]
         variables = [f"{name}={value}" for name, value in self.variables.items()]
         with open(self.log_path, "ab") as log:
             self.log_begin = log.tell()
@@ -222,10 +222,10 @@ class World(contextlib.ExitStack):
     def note(self, text):
         self.story.append(f"{time.monotonic() - self.began:5.1f} s  " + text.strip().replace("\n", "\n           "))
 
-    def spawn(self, words, log):
+    def spawn(self, words, log, **how):
         words = ["setpriv", "--pdeathsig", "KILL", *words]
         # A frozen process in the group of the caller could make the kernel send SIGHUP to all.
-        how = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, "process_group": 0}
+        how = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, "process_group": 0} | how
         process = subprocess.Popen(words, env=self.env, **how)
         self.callback(process.wait)
         self.callback(process.kill)
@@ -250,14 +250,17 @@ class World(contextlib.ExitStack):
             member.start()
         self.await_service()
         if self.shape.users:
-            self.insist("auth/user/add", "already exists", name="root", password=PASSWORD)
-            self.insist("auth/role/add", "already exists", name="root")
-            self.insist("auth/user/grant", user="root", role="root")
-            self.insist("auth/enable", "user name is empty")
-            self.has_users = True
+            self.enable_users()
         self.begin_history()
         self.write(3)
         self.ids = self.member_ids()
+
+    def enable_users(self):
+        self.insist("auth/user/add", "already exists", name="root", password=PASSWORD)
+        self.insist("auth/role/add", "already exists", name="root")
+        self.insist("auth/user/grant", user="root", role="root")
+        self.insist("auth/enable", "user name is empty")
+        self.has_users = True
 
     def await_service(self):
         for member in self.members:

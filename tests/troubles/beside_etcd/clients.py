@@ -1,0 +1,103 @@
+"""The clients of a scenario. tests/interop/cmd/clients plays them with etcd's Go client."""
+
+import json
+import subprocess
+import time
+
+from faults import calm_from
+from world import PASSWORD, Wrong
+
+SECONDS = 12
+BURST, CHORE = 3, 6
+IMPATIENT_SECONDS = 3
+
+
+def client(name, kind, members, timeout, **more):
+    """By default it has one connection, and makes two requests in a second for the whole time."""
+    usual = {"Workers": 1, "Connections": 1, "Interval": 0.5, "From": 0, "Until": SECONDS, "ValueBytes": 100}
+    return usual | {"Name": name, "Kind": kind, "Endpoints": [m.client_url for m in members], "Timeout": timeout} | more
+
+
+def load(scenario, members, timeout):
+    """No load but the burst offers more than 3 MB in a second, so that the faults make it slow, and not the CPU."""
+
+    def writers(count, connections, value_bytes, **more):
+        name = f"{count} writers on {'one connection' if connections == 1 else 'their own connections'}"
+        sizes = {"Workers": count, "Connections": connections, "ValueBytes": value_bytes, "Interval": 1}
+        return client(name, "put", members, timeout, **sizes | more)
+
+    return {
+        "small": [writers(20, 1, 100), writers(20, 20, 100)],
+        "shared": [writers(60, 1, 50_000)],
+        "many": [writers(60, 60, 50_000)],
+        "shared+many": [writers(30, 1, 50_000), writers(30, 30, 50_000)],
+        "burst": [writers(500, 1, 50_000, From=BURST, Interval=0)],
+        "large": [writers(2, 1, 1_200_000)],
+    }[scenario.load]
+
+
+def others(cluster, members, timeout):
+    everybody, late = cluster.at("all"), calm_from(cluster.scenario) + 1
+    yield client("writer", "put", members, timeout)
+    yield client("impatient writer", "put", members, IMPATIENT_SECONDS)
+    # The faults give most clients an error on etcd too, so some begin only afterwards.
+    yield client("late writer", "put", members, timeout, From=late)
+    yield client("late impatient writer of 40 KB", "put", members, IMPATIENT_SECONDS, From=late, ValueBytes=40_000)
+    yield client("late lister", "list", members, timeout, From=late, Interval=1)
+    yield client("lister", "list", members, timeout, Interval=1)
+    yield client("watcher", "watch", everybody, timeout)
+    yield client("watcher that requires a leader", "watch-with-leader", members, timeout)
+    yield client("holder of a lease", "lease", members, timeout)
+    yield client("two contenders for a lock", "lock", members, timeout, Workers=2, Connections=2, Interval=2)
+    yield client("JSON writer", "json-put", members[:1], timeout, Interval=1)
+    yield client("JSON watcher", "json-watch", everybody, timeout)
+    yield client("reader of the member list", "member-list", members[:1], timeout, Interval=1)
+    for role in ("leader", "follower", "last")[: cluster.scenario.size]:
+        for path in ("/health", "/livez", "/readyz"):
+            yield client(f"probe of {path} at the {role}", "probe", cluster.at(role), timeout, Interval=2, Path=path)
+
+
+def clients_of(cluster):
+    scenario = cluster.scenario
+    # A member gives up a request after this time, so no client can have more.
+    members, timeout = cluster.at(scenario.load_at), 5 + 2 * scenario.election_ms / 1000
+    clients = load(scenario, members, timeout)
+    if scenario.others == "yes":
+        clients += others(cluster, members, timeout)
+    if scenario.chore != "none":
+        clients.append(client(scenario.chore, scenario.chore, members[:1], timeout, From=CHORE, Interval=0))
+    return clients
+
+
+class Clients:
+    """They connect and log in at once, but wait for `begin`. A pulse of small writes goes to all members in turn."""
+
+    def __init__(self, cluster, program):
+        plan = {"Clients": clients_of(cluster), "Members": [member.client_url for member in cluster.at("all")]}
+        plan |= {"CA": cluster.settings.get("cacert"), "Certificate": cluster.settings.get("cert")}
+        plan |= {"User": "root", "Password": PASSWORD} if cluster.has_users else {}
+        self.path = cluster.folder / "clients.log"
+        with open(self.path, "wb") as log:
+            self.process = cluster.spawn([program, json.dumps(plan)], log, stdin=subprocess.PIPE, bufsize=0)
+
+    def said(self, name):
+        """The values of the complete lines that have this field."""
+        text = self.path.read_text()
+        if self.process.poll():
+            raise Wrong("the clients have failed", text[-2000:])
+        return [json.loads(line)[name] for line in text.split("\n")[:-1] if line.startswith(f'{{"{name}":')]
+
+    def begin(self):
+        self.process.stdin.write(b"\n")
+        self.began = time.monotonic()
+
+    def wait_for_write(self, moment):
+        """The seconds from a moment until a write that began after it was acknowledged, or None."""
+        since = moment - self.began
+        return min((acked - since for begun, acked in self.said("write") if begun >= since), default=None)
+
+    def end(self):
+        """What each client has seen. A request that is still open counts with its time so far."""
+        self.process.stdin.close()
+        self.process.wait()
+        return self.said("clients")[0]

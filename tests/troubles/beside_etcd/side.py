@@ -1,0 +1,127 @@
+"""Plays a scenario on one side, etcd or etcdpp, and records what happened. It judges nothing."""
+
+import concurrent.futures
+import contextlib
+import json
+import signal
+import time
+
+from clients import Clients
+from faults import Faults
+from member import encoded
+from world import Refused, eventually
+
+# Seconds since the start of the members. Most scenarios are over after half of them.
+CLIENTS_BEGIN_BY, FAULTS_END_BY, END_BY = 20, 32, 39.5
+EVERYTHING = {"key": encoded("\0"), "range_end": encoded("\0"), "serializable": True}
+
+
+class TimeIsUp(Exception):
+    pass
+
+
+class Side:
+    """`record` has:
+
+    waits    for each moment, the seconds until a write was taken, and whether one was taken at all
+    clients  for each client its timeout, its slowest request and its errors; empty if they could not begin in time
+    end      None if the members agree, else "differ" or "lag", and the details
+    """
+
+    def __init__(self, cluster, clients_program):
+        self.cluster, self.clients_program, self.logins = cluster, clients_program, {}
+        self.record = {"waits": {}, "clients": {}, "end": None, "story": cluster.story}
+
+    @contextlib.contextmanager
+    def until(self, seconds, what):
+        """Interrupts the block at that time."""
+
+        def interrupt(*_):
+            raise TimeIsUp
+
+        signal.signal(signal.SIGALRM, interrupt)
+        try:
+            signal.setitimer(signal.ITIMER_REAL, max(0.001, self.cluster.began + seconds - time.monotonic()))
+            yield
+            signal.setitimer(signal.ITIMER_REAL, 0)
+        except TimeIsUp:
+            self.cluster.note(f"the time is up while waiting for {what}")
+
+    def play(self):
+        cluster = self.cluster
+        cluster.began = time.monotonic()
+        for member in cluster.members:
+            member.start()
+        has_started = cluster.await_first_write(FAULTS_END_BY)
+        self.record["waits"]["the members start"] = (time.monotonic() - cluster.began, has_started)
+        cluster.note("the first write is taken" if has_started else "no write is taken")
+        if clients := self.prepare_clients():
+            self.play_faults(clients)
+        cluster.set_disks(cluster.members, 0, 0)
+        self.record["end"] = ("lag", "the members do not answer")
+        with self.until(END_BY, "the members to agree"):
+            while (difference := self.difference()) and difference[0] == "lag":
+                self.record["end"] = difference
+                time.sleep(0.3)
+            self.record["end"] = difference
+        cluster.note(self.record["end"][1] if self.record["end"] else "the members agree")
+        return self.record
+
+    def prepare_clients(self):
+        ready = None
+        with self.until(CLIENTS_BEGIN_BY, "the leader, the users and the clients' connections"):
+            self.cluster.set_up()
+            clients = Clients(self.cluster, self.clients_program)
+            eventually(lambda: clients.said("ready"), longest_pause=0.1)
+            ready = clients
+        return ready
+
+    def play_faults(self, clients):
+        clients.begin()
+        self.cluster.note("the clients begin")
+        faults = Faults(self.cluster)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            beside = [pool.submit(faults.of_disks), pool.submit(faults.of_network)]
+            with self.until(FAULTS_END_BY, "the event, the clients, or a write"):
+                faults.of_members()
+                eventually(lambda: clients.said("done"), longest_pause=0.3)
+                eventually(lambda: clients.wait_for_write(max(faults.moments.values(), default=clients.began)))
+        for one in beside:
+            one.result()
+        ended, self.record["clients"] = time.monotonic(), clients.end()
+        for what, moment in faults.moments.items():
+            seconds = clients.wait_for_write(moment)
+            self.record["waits"][what] = (ended - moment, False) if seconds is None else (seconds, True)
+        self.cluster.note("the clients and the faults end")
+        faults.end()
+
+    def difference(self):
+        """Members that have applied the same entries must have the same revision and keys."""
+        members = self.cluster.members
+        if ended := [member for member in members if not member.runs()]:
+            return "lag", "; ".join(f"{m.name} has ended with code {m.process.returncode}" for m in ended)
+        try:
+            applied = self.applied()
+            if len(set(applied.values())) > 1:
+                return "lag", f"the members have applied different entries: {applied}"
+            stores = {member.name: self.call(member, "kv/range", **EVERYTHING) for member in members}
+            if self.applied() != applied:
+                return "lag", "the members still apply entries"
+        except Refused as refusal:
+            return "lag", f"a member does not answer: {refusal}"
+        revisions = {name: store["header"]["revision"] for name, store in stores.items()}
+        keys = [{pair["key"]: pair for pair in store.get("kvs", [])} for store in stores.values()]
+        odd = {key for one in keys for key in one if any(other.get(key) != one[key] for other in keys)}
+        if odd or len(set(revisions.values())) > 1:
+            return "differ", f"at the same applied index, {len(odd)} keys differ, and the revisions are {revisions}"
+        return None
+
+    def applied(self):
+        return {m.name: self.call(m, "maintenance/status").get("raftAppliedIndex") for m in self.cluster.members}
+
+    def call(self, member, method, **request):
+        """A login is an entry of the log, and would keep the members from coming to rest. So its token is kept."""
+        headers = self.logins.pop(member, None) or member.login()
+        answer = json.loads(member.fetch(f"/v3/{method}", json.dumps(request), headers))
+        self.logins[member] = headers
+        return answer
