@@ -19,7 +19,7 @@ def client(name, kind, members, timeout, **more):
 
 
 def load(scenario, members, timeout):
-    """No load but the burst offers more than 3 MB in a second, so that the faults make it slow, and not the CPU."""
+    """No load but the burst offers more than 5 MB in a second, so that the faults make it slow, and not the CPU."""
 
     def writers(count, connections, value_bytes, **more):
         name = f"{count} writers on {'one connection' if connections == 1 else 'their own connections'}"
@@ -28,10 +28,8 @@ def load(scenario, members, timeout):
 
     return {
         "small": [writers(20, 1, 100), writers(20, 20, 100)],
-        "shared": [writers(60, 1, 50_000)],
-        "many": [writers(60, 60, 50_000)],
-        "shared+many": [writers(30, 1, 50_000), writers(30, 30, 50_000)],
-        "burst": [writers(500, 1, 50_000, From=BURST, Interval=0)],
+        "medium": [writers(20, 1, 50_000), writers(40, 40, 50_000, Interval=0.5)],
+        "burst": [writers(250, 1, 50_000, From=BURST, Interval=0)],
         "large": [writers(2, 1, 1_200_000)],
     }[scenario.load]
 
@@ -62,7 +60,7 @@ def clients_of(cluster):
     # A member gives up a request after this time, so no client can have more.
     members, timeout = cluster.at(scenario.load_at), 5 + 2 * scenario.election_ms / 1000
     clients = load(scenario, members, timeout)
-    if scenario.others == "yes":
+    if not scenario.is_lone():
         clients += others(cluster, members, timeout)
     if scenario.chore != "none":
         clients.append(client(scenario.chore, scenario.chore, members[:1], timeout, From=CHORE, Interval=0))
@@ -74,6 +72,7 @@ class Clients:
 
     def __init__(self, cluster, program):
         plan = {"Clients": clients_of(cluster), "Members": [member.client_url for member in cluster.at("all")]}
+        plan |= {"SteadyPulse": not cluster.scenario.is_lone()}
         plan |= {"CA": cluster.settings.get("cacert"), "Certificate": cluster.settings.get("cert")}
         plan |= {"User": "root", "Password": PASSWORD} if cluster.has_users else {}
         self.path = cluster.folder / "clients.log"
@@ -90,6 +89,10 @@ class Clients:
     def begin(self):
         self.process.stdin.write(b"\n")
         self.began = time.monotonic()
+
+    def ask_for_write(self):
+        """If the pulse is not steady, it beats from now until a write is taken."""
+        self.process.stdin.write(b"\n")
 
     def wait_for_write(self, moment):
         """The seconds from a moment until a write that began after it was acknowledged, or None."""

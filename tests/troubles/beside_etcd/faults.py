@@ -1,10 +1,11 @@
 """What happens to a cluster while its clients work. Times are seconds since the clients began."""
 
+import concurrent.futures
 import signal
 import subprocess
 import time
 
-from network import MACHINES
+from network import MACHINES, Machine
 from world import Refused, eventually
 
 DISKS_SLOW_DOWN, DISKS_RECOVER = 1, 9
@@ -21,18 +22,29 @@ def calm_from(scenario):
     return max(NETWORK_FAILS + network, EVENT + event if event else 0)
 
 
+def at_once(act, losses):
+    with concurrent.futures.ThreadPoolExecutor(len(losses)) as pool:
+        list(pool.map(lambda loss: act(*loss), losses))
+
+
+def reset(machine, selector):
+    machine.let_pass(selector)
+    machine.reset_connections()
+
+
 class Faults:
     """`moments` has the times from which the wait for the next write is measured."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, on_moment):
         self.cluster, self.scenario, self.began, self.moments = cluster, cluster.scenario, time.monotonic(), {}
-        self.stopped = []
+        self.on_moment, self.stopped = on_moment, []
 
     def wait_until(self, seconds):
         time.sleep(max(0, self.began + seconds - time.monotonic()))
 
     def mark(self, what):
         self.moments[what] = time.monotonic()
+        self.on_moment()
         self.cluster.note(what)
 
     def of_disks(self):
@@ -55,7 +67,7 @@ class Faults:
             return [pair for m in machines for pair in ((victim, f"to {m.address}"), (m, f"to {victim.address}"))]
 
         return {
-            "break": [(victim, f"to {MACHINES}")],
+            "break": [(machine, f"to {MACHINES}") for machine in (victim, *others)],
             "one-way": [(victim, f"to {MACHINES}")],
             "no-dialing": [(victim, "ipproto tcp dport 2380")],
             "isolated": apart(others),
@@ -67,14 +79,10 @@ class Faults:
             return
         losses, is_break = self.losses(), self.scenario.network == "break"
         self.wait_until(NETWORK_FAILS)
-        for machine, selector in losses:
-            machine.drop(selector)
+        at_once(Machine.drop, losses)
         self.mark("the network fails")
         self.wait_until(NETWORK_FAILS + (BREAK_SECONDS if is_break else PARTITION_SECONDS))
-        for machine, selector in losses:
-            machine.let_pass(selector)
-            if is_break:
-                machine.reset_connections()
+        at_once(reset if is_break else Machine.let_pass, losses)
         self.mark("the network is back")
 
     def of_members(self):

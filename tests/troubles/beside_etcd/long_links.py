@@ -17,7 +17,7 @@ TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x1, 0x1000
 # Large packets keep the thread's work small.
 MTU = 65000
 # Otherwise TCP's slow start would take most of a scenario, and luck would decide how long.
-OPEN_WINDOWS = "congctl reno initcwnd 64 initrwnd 64"
+OPEN_WINDOWS = "congctl reno initcwnd 256 initrwnd 256"
 
 
 class LongLinks:
@@ -32,7 +32,8 @@ class LongLinks:
         with machine.visit():
             device = os.open("/dev/net/tun", os.O_RDWR)
             fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH22x", b"far", IFF_TUN | IFF_NO_PI))
-            pathlib.Path("/proc/sys/net/ipv4/tcp_rmem").write_text(f"4096 {8 << 20} {8 << 20}")
+            for buffers in ("tcp_rmem", "tcp_wmem"):
+                pathlib.Path("/proc/sys/net/ipv4", buffers).write_text(f"4096 {32 << 20} {32 << 20}")
         route = f"route add {MACHINES} dev far src {machine.address} {OPEN_WINDOWS}"
         machine.ip(f"link set far mtu {MTU} txqueuelen 10000 up", route)
         return device

@@ -5,6 +5,7 @@ import functools
 import random
 
 BLOCK = 100
+FAULTS = ("disk", "round_trip_ms", "network", "event")
 
 
 def choice(shares):
@@ -16,34 +17,37 @@ def choice(shares):
 class Scenario:
     """README.md explains the choices. Those that end in `_at` name members by their roles when the clients begin."""
 
-    size: int = choice({3: 7, 1: 2, 5: 1})
+    size: int = choice({3: 6, 1: 3, 5: 1})
     tls: str = choice({"no": 3, "yes": 1})
     users: str = choice({"no": 6, "simple": 1, "jwt": 1})
-    old: str = choice({"no": 12, "3.5": 1, "3.5-v2": 1, "3.6": 2})
+    old: str = choice({"no": 12, "3.5": 1, "3.5-v2": 2, "3.6": 2})
     old_at: str = choice({"last": 1, "leader": 1})
     election_ms: int = choice({1000: 4, 2500: 1})
     log: str = choice({"long": 3, "short": 1})
 
-    disk: str = choice({"fast": 6, "100ms": 1, "450ms": 3, "700ms": 3, "2000ms": 1, "4MB/s": 4, "10MB/s+20ms": 2})
+    disk: str = choice({"fast": 21, "100ms": 1, "450ms": 2, "700ms": 2, "2000ms": 1, "4MB/s": 2, "10MB/s+20ms": 1})
     disk_at: str = choice({"all": 6, "leader": 1, "follower": 1, "followers": 1, "last": 1})
     disk_time: str = choice({"later": 2, "start": 1, "while": 1})
 
-    round_trip_ms: int = choice({0: 7, 50: 1, 250: 1, 400: 1})
+    round_trip_ms: int = choice({0: 21, 50: 1, 250: 1, 400: 1})
     round_trip_at: str = choice({"all": 1, "follower": 1})
-    network: str = choice({"whole": 10, "break": 4, "isolated": 1, "partial": 2, "one-way": 1, "no-dialing": 1})
-    network_at: str = choice({"follower": 3, "leader": 2})
+    network: str = choice({"whole": 36, "break": 3, "isolated": 1, "partial": 1, "one-way": 1, "no-dialing": 1})
+    network_at: str = choice({"follower": 1, "leader": 1})
 
-    load: str = choice({"small": 2, "shared": 1, "many": 1, "shared+many": 3, "burst": 3, "large": 2})
-    load_at: str = choice({"follower": 3, "leader": 2, "all": 1})
-    others: str = choice({"yes": 4, "no": 1})
+    load: str = choice({"small": 1, "medium": 1, "large": 1, "burst": 1})
+    load_at: str = choice({"follower": 3, "leader": 1, "all": 1})
 
-    event: str = choice({"none": 8, "crash": 2, "kill": 2, "sigterm": 2, "pause": 2, "new-member": 2})
+    event: str = choice({"none": 18, "crash": 1, "kill": 1, "sigterm": 1, "pause": 1, "new-member": 1})
     event_at: str = choice({"leader": 2, "follower": 1, "all": 1})
     chore: str = choice({"none": 3, "compact": 1, "defragment": 1, "snapshot": 1})
 
     def __str__(self):
         chosen = [f"{f.name}={value}" for f in FIELDS.values() if (value := getattr(self, f.name)) != f.default]
         return ",".join(chosen) or f"size={self.size}"
+
+    def is_lone(self):
+        """Whether the load is the only client. On a slow disk, etcd serves a burst only if nobody else writes."""
+        return self.load == "burst"
 
     def disk_speed(self):
         """The seconds of a sync, and the bytes in a second or 0."""
@@ -62,8 +66,14 @@ def possible(chosen):
         chosen.update({name: FIELDS[name].default for name in names})
 
     chosen = vars(Scenario()) | chosen
+    if chosen["size"] == 1 and (chosen["old"], chosen["round_trip_ms"], chosen["network"]) != ("no", 0, "whole"):
+        forget("size")
     if chosen["size"] == 1:
-        forget("old", "round_trip_ms", "network", "disk_at", "load_at", "event_at")
+        forget("disk_at", "load_at", "event_at")
+    if chosen["network"] == "break":
+        forget("network_at")
+    if chosen["event"] == "new-member":
+        forget("event_at")
     if chosen["event"] == "crash" and (chosen["size"] == 1 or chosen["event_at"] == "all"):
         chosen["event"] = "kill"
     if chosen["old"].startswith("3.5"):
@@ -71,7 +81,7 @@ def possible(chosen):
     # On such a disk, etcd would take most of the scenario's time to start.
     if chosen["disk"] == "2000ms" and chosen["disk_time"] == "start" and chosen["disk_at"] != "last":
         forget("disk_time")
-    for name in ("old", "disk", "round_trip_ms", "network", "event"):
+    for name in ("old", *FAULTS):
         if chosen[name] == FIELDS[name].default:
             forget(*(other for other in FIELDS if other != name and other.startswith(name.removesuffix("_ms") + "_")))
     return Scenario(**chosen)
@@ -90,17 +100,27 @@ def named(text):
     return possible(chosen)
 
 
+def cards(name):
+    return [value for value, share in FIELDS[name].metadata.items() for _ in range(share)]
+
+
+def deck(cards, name):
+    """A hundred of the cards, each equally often, and shuffled."""
+    rng = random.Random(name)
+    return rng.sample(cards * (BLOCK // len(cards)) + rng.sample(cards, BLOCK % len(cards)), BLOCK)
+
+
 @functools.cache
 def deal(block):
-    """The scenarios of a hundred seeds. Each choice has a shuffled deck of its own, so every value gets its share."""
-    hands = [{} for _ in range(BLOCK)]
-    for name, field in FIELDS.items():
-        cards = [value for value, share in field.metadata.items() for _ in range(share)]
-        deck = [cards[place * len(cards) // BLOCK] for place in range(BLOCK)]
-        random.Random(f"{name} {block}").shuffle(deck)
-        for hand, card in zip(hands, deck, strict=True):
-            hand[name] = card
-    return [possible(hand) for hand in hands]
+    """The scenarios of a hundred seeds. Each choice has a deck of its own, so every value gets its share.
+
+    Several faults together give most clients an error on etcd too, which leaves little to compare. So the decks of the
+    faults are thin, and one more deck gives each seed a main fault. It pairs every fault with every load.
+    """
+    decks = {name: deck(cards(name), f"{name} {block}") for name in FIELDS if name != "load"}
+    faults = [{name: value} for name in FAULTS for value in cards(name) if value != FIELDS[name].default]
+    pairs = deck([fault | {"load": load} for fault in faults for load in cards("load")], f"pairs {block}")
+    return [possible({name: decks[name][place] for name in decks} | pairs[place]) for place in range(BLOCK)]
 
 
 def scenario_of(seed):

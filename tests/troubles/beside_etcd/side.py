@@ -79,13 +79,13 @@ class Side:
     def play_faults(self, clients):
         clients.begin()
         self.cluster.note("the clients begin")
-        faults = Faults(self.cluster)
+        faults = Faults(self.cluster, clients.ask_for_write)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             beside = [pool.submit(faults.of_disks), pool.submit(faults.of_network)]
             with self.until(FAULTS_END_BY, "the event, the clients, or a write"):
                 faults.of_members()
                 eventually(lambda: clients.said("done"), longest_pause=0.3)
-                eventually(lambda: clients.wait_for_write(max(faults.moments.values(), default=clients.began)))
+                eventually(lambda: all(map(clients.wait_for_write, list(faults.moments.values()))))
         for one in beside:
             one.result()
         ended, self.record["clients"] = time.monotonic(), clients.end()

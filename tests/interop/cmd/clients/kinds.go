@@ -76,7 +76,7 @@ func (c *client) prepare() func() {
 	case "compact":
 		return func() {
 			sleepUntil(c.From - historySeconds)
-			revision := max(1, lastPulse.Load())
+			revision := max(2, lastPulse.Load()) // The cluster has taken a first write.
 			c.repeat(func(ctx context.Context, _ int) error {
 				return errorOf(etcd.Compact(ctx, revision, clientv3.WithCompactPhysical()))
 			})

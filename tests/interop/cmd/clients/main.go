@@ -1,8 +1,8 @@
 // Clients plays the clients of a scenario of tests/troubles/beside_etcd. Its argument is a plan in JSON.
 //
 // It prints a line of JSON at each step: "ready" when all clients are connected, "write" for each acknowledged write of
-// the pulse, and "done" when all clients have finished. The clients begin at the first line of the input. At the end of
-// the input, it prints what each has seen as "clients", and exits.
+// the pulse, and "done" when all clients have finished. The clients begin at the first line of the input. Each further
+// line asks for a write of the pulse. At the end of the input, it prints what each client has seen as "clients".
 package main
 
 import (
@@ -33,14 +33,16 @@ const (
 var (
 	plan struct {
 		Clients                         []*client
+		SteadyPulse                     bool // Otherwise it beats only while a write is asked for.
 		Members                         []string
 		CA, Certificate, User, Password string
 	}
-	tlsConfig *tls.Config
-	begin     = make(chan struct{})
-	began     time.Time    // It is set before begin is closed.
-	lastPulse atomic.Int64 // The revision of a recent acknowledged write to pulseKey.
-	output    sync.Mutex
+	tlsConfig       *tls.Config
+	begin           = make(chan struct{})
+	began           time.Time    // It is set before begin is closed.
+	lastPulse       atomic.Int64 // The revision of a recent acknowledged write to pulseKey.
+	asked, answered atomic.Int64 // Numbers of lines of the input.
+	output          sync.Mutex
 )
 
 func must[T any](value T, err error) T {
@@ -91,12 +93,17 @@ func pulse(place int) {
 	<-begin
 	time.Sleep(time.Duration(place) * pulseInterval)
 	for range time.Tick(time.Duration(len(plan.Members)) * pulseInterval) {
+		line := asked.Load()
+		if !plan.SteadyPulse && answered.Load() >= line {
+			continue
+		}
 		go func() {
 			ctx, cancel := context.WithTimeout(context.Background(), pulseTimeout)
 			defer cancel()
 			begun := time.Since(began)
 			if response, err := member.Put(ctx, pulseKey, ""); err == nil {
 				lastPulse.Store(response.Header.Revision)
+				answered.Store(max(answered.Load(), line))
 				say("write", []float64{begun.Seconds(), time.Since(began).Seconds()})
 			}
 		}()
@@ -134,6 +141,7 @@ func main() {
 		say("done", true)
 	}()
 	for input.Scan() {
+		asked.Add(1)
 	}
 	seen := map[string]any{}
 	for _, c := range plan.Clients {
