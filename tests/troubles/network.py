@@ -13,6 +13,8 @@ MACHINES = "10.0.0.0/26"
 OPERATOR = "10.0.0.100"
 # What is routed to this address is lost without a word, as at a firewall.
 NOWHERE = "10.0.0.250"
+# A rule that ends with these words routes there.
+LOSE = "table 9"
 LIBC = ctypes.CDLL(None, use_errno=True)
 
 
@@ -56,18 +58,26 @@ class Machine:
             f"address add {self.address}/24 dev eth0",
             "link set eth0 up",
             f"neighbour add {NOWHERE} lladdr 02:00:00:00:00:01 dev eth0 nud permanent",
-            f"route add default via {NOWHERE} table 9",
+            f"route add default via {NOWHERE} {LOSE}",
         )
 
     def ip(self, *lines):
         ip(*lines, prefix=self.prefix)
 
+    @contextlib.contextmanager
+    def waiting_ip(self):
+        """A function like `ip` that acts on time, also on a busy machine, because its program is already running."""
+        with subprocess.Popen([*self.prefix, "ip", "-batch", "-"], stdin=subprocess.PIPE, bufsize=0) as process:
+            yield lambda line: process.stdin.write(f"{line}\n".encode())
+        if process.returncode != 0:
+            raise subprocess.CalledProcessError(process.returncode, process.args)
+
     def drop(self, *selectors):
         """Loses the packets from this machine that match, such as "sport 2379" or "to 10.0.0.2"."""
-        self.ip(*(f"rule add {selector} table 9" for selector in selectors))
+        self.ip(*(f"rule add {selector} {LOSE}" for selector in selectors))
 
     def let_pass(self, *selectors):
-        self.ip(*(f"rule del {selector} table 9" for selector in selectors))
+        self.ip(*(f"rule del {selector} {LOSE}" for selector in selectors))
 
     def plug(self, plugged):
         ip(f"link set {self.cable} {'master switch' if plugged else 'nomaster'}")

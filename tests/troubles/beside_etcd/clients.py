@@ -8,13 +8,15 @@ from faults import calm_from
 from world import PASSWORD, Wrong
 
 SECONDS = 12
+# After SIGTERM, etcd serves for up to 7 s. Its clients must still be there when it is down.
+SECONDS_WITH_SIGTERM = 17
 BURST, CHORE = 3, 6
 IMPATIENT_SECONDS = 3
 
 
 def client(name, kind, members, timeout, **more):
     """By default it has one connection, and makes two requests in a second for the whole time."""
-    usual = {"Workers": 1, "Connections": 1, "Interval": 0.5, "From": 0, "Until": SECONDS, "ValueBytes": 100}
+    usual = {"Workers": 1, "Connections": 1, "Interval": 0.5, "From": 0, "ValueBytes": 100}
     return usual | {"Name": name, "Kind": kind, "Endpoints": [m.client_url for m in members], "Timeout": timeout} | more
 
 
@@ -64,7 +66,8 @@ def clients_of(cluster):
         clients += others(cluster, members, timeout)
     if scenario.chore != "none":
         clients.append(client(scenario.chore, scenario.chore, members[:1], timeout, From=CHORE, Interval=0))
-    return clients
+    until = SECONDS_WITH_SIGTERM if scenario.event == "sigterm" else SECONDS
+    return [one | {"Until": until} for one in clients]
 
 
 class Clients:

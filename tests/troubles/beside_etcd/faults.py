@@ -1,43 +1,37 @@
 """What happens to a cluster while its clients work. Times are seconds since the clients began."""
 
 import concurrent.futures
+import contextlib
 import signal
 import subprocess
 import time
 
-from network import MACHINES, Machine
+from network import LOSE, MACHINES, Machine
 from world import Refused, eventually
 
 DISKS_SLOW_DOWN, DISKS_RECOVER = 1, 9
-NETWORK_FAILS, BREAK_SECONDS, PARTITION_SECONDS = 3.8, 0.6, 4
+NETWORK_FAILS, BREAK_SECONDS, PARTITION_SECONDS = 3.75, 0.4, 4
 EVENT, DOWN_SECONDS = 4.9, 3
 # As systemd does, only sooner.
 STOP_SECONDS = 10
 
 
 def calm_from(scenario):
-    """When the last break, partition or event is over, if no member is slow to stop."""
+    """When the last break, partition or event is over, unless a member is slow to stop."""
     network = {"whole": 0, "break": BREAK_SECONDS}.get(scenario.network, PARTITION_SECONDS)
-    event = DOWN_SECONDS if scenario.event in ("kill", "sigterm", "pause", "crash") else 0
+    event = {"none": 0, "new-member": 0, "sigterm": DOWN_SECONDS + 2}.get(scenario.event, DOWN_SECONDS)
     return max(NETWORK_FAILS + network, EVENT + event if event else 0)
 
 
-def at_once(act, losses):
-    with concurrent.futures.ThreadPoolExecutor(len(losses)) as pool:
-        list(pool.map(lambda loss: act(*loss), losses))
-
-
-def reset(machine, selector):
-    machine.let_pass(selector)
-    machine.reset_connections()
-
-
 class Faults:
-    """`moments` has the times from which the wait for the next write is measured."""
+    """`moments` has the times from which the wait for the next write is measured.
+
+    `outage` has the times between which all members were stopping or down.
+    """
 
     def __init__(self, cluster, on_moment):
         self.cluster, self.scenario, self.began, self.moments = cluster, cluster.scenario, time.monotonic(), {}
-        self.on_moment, self.stopped = on_moment, []
+        self.on_moment, self.stopped, self.outage = on_moment, [], (0, 0)
 
     def wait_until(self, seconds):
         time.sleep(max(0, self.began + seconds - time.monotonic()))
@@ -59,17 +53,18 @@ class Faults:
             self.mark("the disks recover")
 
     def losses(self):
-        """Pairs of a machine and what it cannot send."""
+        """Pairs of a machine and a rule for what it cannot send."""
         victim = self.cluster.at(self.scenario.network_at)[0].machine
         others = [member.machine for member in self.cluster.at("all") if member.machine is not victim]
 
         def apart(machines):
-            return [pair for m in machines for pair in ((victim, f"to {m.address}"), (m, f"to {victim.address}"))]
+            return [(a, f"to {b.address} {LOSE}") for m in machines for a, b in ((victim, m), (m, victim))]
 
         return {
-            "break": [(machine, f"to {MACHINES}") for machine in (victim, *others)],
-            "one-way": [(victim, f"to {MACHINES}")],
-            "no-dialing": [(victim, "ipproto tcp dport 2380")],
+            # A dial fails at once meanwhile. One that was lost would be repeated only after a second.
+            "break": [(machine, f"to {MACHINES} unreachable") for machine in (victim, *others)],
+            "one-way": [(victim, f"to {MACHINES} {LOSE}")],
+            "no-dialing": [(victim, f"ipproto tcp dport 2380 {LOSE}")],
             "isolated": apart(others),
             "partial": apart(others[: len(others) // 2]),
         }[self.scenario.network]
@@ -78,12 +73,18 @@ class Faults:
         if self.scenario.network == "whole":
             return
         losses, is_break = self.losses(), self.scenario.network == "break"
-        self.wait_until(NETWORK_FAILS)
-        at_once(Machine.drop, losses)
-        self.mark("the network fails")
-        self.wait_until(NETWORK_FAILS + (BREAK_SECONDS if is_break else PARTITION_SECONDS))
-        at_once(reset if is_break else Machine.let_pass, losses)
-        self.mark("the network is back")
+        with contextlib.ExitStack() as stack:
+            ips = {machine: stack.enter_context(machine.waiting_ip()) for machine in dict(losses)}
+            self.wait_until(NETWORK_FAILS)
+            for machine, rule in losses:
+                ips[machine](f"rule add {rule}")
+            self.mark("the network fails")
+            self.wait_until(NETWORK_FAILS + (BREAK_SECONDS if is_break else PARTITION_SECONDS))
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                list(pool.map(Machine.reset_connections, ips if is_break else ()))
+            for machine, rule in losses:
+                ips[machine](f"rule del {rule}")
+            self.mark("the network is back")
 
     def of_members(self):
         """It must run in the main thread, because a member ends with the thread that has started it."""
@@ -97,26 +98,29 @@ class Faults:
         for member in victims:
             member.process.send_signal({"pause": signal.SIGSTOP, "sigterm": signal.SIGTERM}.get(event, signal.SIGKILL))
         self.cluster.note(f"{event}: {', '.join(member.name for member in victims)}")
-        if event != "pause":
-            self.await_ends(victims)
-        if len(victims) < self.scenario.size:
+        self.stopped = [] if event == "pause" else list(victims)
+        is_outage, down = len(victims) == self.scenario.size, time.monotonic()
+        if not is_outage:
             self.mark("a member is gone")
         if event == "crash":
             return
-        self.wait_until(EVENT + DOWN_SECONDS)
+        self.await_ends()
+        time.sleep(DOWN_SECONDS)
         for member in victims if event == "pause" else ():
             member.process.send_signal(signal.SIGCONT)
         self.restart()
-        self.mark("the members are back")
+        if is_outage:
+            self.outage = (down, time.monotonic())
+        # etcd may take seconds longer to stop. The sides are then comparable only if nothing else was left running.
+        if is_outage or event != "sigterm":
+            self.mark("the members are back")
 
-    def await_ends(self, members):
-        self.stopped = list(members)
-        for member in members:
+    def await_ends(self):
+        for member in self.stopped:
             try:
                 member.process.wait(max(0, self.began + EVENT + STOP_SECONDS - time.monotonic()))
             except subprocess.TimeoutExpired:
                 self.cluster.note(f"{member.name} has not stopped within {STOP_SECONDS} s, and is killed")
-                member.stop()
 
     def restart(self):
         while self.stopped:
@@ -129,7 +133,7 @@ class Faults:
         cluster.members.append(new)
         new.flags["initial-cluster"] = ",".join(f"{member.name}={member.peer_url}" for member in cluster.members)
         new.flags["initial-cluster-state"] = "existing"
-        self.mark("a learner is added")
+        cluster.note("a learner is added")
 
         def own_id():
             if not new.runs():
@@ -138,7 +142,7 @@ class Faults:
             return cluster.member_ids().get(new.name)
 
         cluster.insist("cluster/member/promote", "can only promote a learner member", ID=eventually(own_id))
-        self.mark("the learner is promoted")
+        cluster.note("the learner is promoted")
 
     def end(self):
         """Lets the members catch up."""

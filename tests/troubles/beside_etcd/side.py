@@ -90,8 +90,11 @@ class Side:
             one.result()
         ended, self.record["clients"] = time.monotonic(), clients.end()
         for what, moment in faults.moments.items():
+            # A member that is slow to stop may take a write during the outage, which is no merit.
+            down, back = faults.outage
+            watched = max(0, (down if moment < back else ended) - moment)
             seconds = clients.wait_for_write(moment)
-            self.record["waits"][what] = (ended - moment, False) if seconds is None else (seconds, True)
+            self.record["waits"][what] = (seconds, True) if seconds and seconds <= watched else (watched, False)
         self.cluster.note("the clients and the faults end")
         faults.end()
 

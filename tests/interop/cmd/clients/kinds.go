@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	leaseSeconds   = 5
+	leaseSeconds   = 8
 	sessionSeconds = 10
 	keysOfWriter   = 20
 	// A compaction keeps the history of so many seconds, so that it cancels only watchers that lag.
