@@ -1,4 +1,6 @@
 // Elections (Raft thesis, 3.4), pre-votes (9.6), and what a candidate does.
+#include <utility>
+
 #include <etcdpp/base/assert.h>
 #include <etcdpp/raft/conf_change_codec.h>
 #include <etcdpp/raft/errc.h>
@@ -10,6 +12,8 @@ namespace etcdpp::raft {
 namespace {
 /// After so many election timeouts without a leader, a node that is held back may be the only one that can be elected.
 constexpr int kTimeoutsHeldBack = 5;
+/// A slow vote lengthens the election by at most so many election timeouts, because a disk may also hang only once.
+constexpr int kMaxExtraTimeouts = 6;
 
 MessageType response_to(MessageType request) {
   return request == MessageType::kVote ? MessageType::kVoteResp : MessageType::kPreVoteResp;
@@ -21,6 +25,11 @@ void Raft::draw_election_ticks() {
 }
 
 void Raft::tick_election() {
+  // The election timeout begins when the vote is on disk. The other voters may need as long, so that time is added.
+  if (vote_waits_for_disk_ && lead_ == kNone) {
+    if (election_elapsed_ / kMaxExtraTimeouts > -election_ticks_) --election_elapsed_;
+    return;
+  }
   ++election_elapsed_;
   if (election_elapsed_ / kTimeoutsHeldBack >= election_ticks_) held_back_ = false;
   if (!promotable() || election_elapsed_ < randomized_election_ticks_) return;
@@ -54,6 +63,7 @@ bool Raft::has_unapplied_conf_changes() const {
 
 void Raft::hup(Campaign kind) {
   if (role_ == Role::kLeader) return say_.debug("{:x} ignoring MsgHup because already leader", id_);
+  if (vote_waits_for_disk_ && lead_ == kNone) return say_.debug("{:x} ignoring MsgHup because its vote is not on disk", id_);
   if (!promotable()) return say_.warn("{:x} is unpromotable and can not campaign", id_);
   if (has_unapplied_conf_changes())
     return say_.warn("{:x} cannot campaign at term {} since there are still pending configuration changes to apply", id_, term_);
@@ -84,7 +94,7 @@ void Raft::campaign(Campaign kind) {
 void Raft::become_candidate() {
   ETCDPP_ASSERT(role_ != Role::kLeader, "invalid transition [leader -> candidate]");
   reset(term_ + 1);
-  vote_ = id_;
+  cast_vote(id_);
   role_ = Role::kCandidate;
   say_.info("{:x} became candidate at term {}", id_, term_);
 }
@@ -92,7 +102,8 @@ void Raft::become_candidate() {
 void Raft::become_pre_candidate() {
   ETCDPP_ASSERT(role_ != Role::kLeader, "invalid transition [leader -> pre-candidate]");
   // Term and vote do not change, so nobody is disturbed unless this node can win.
-  tracker_.reset_votes();
+  Tracker::Votes votes = tracker_.reset_votes();
+  if (role_ == Role::kCandidate && vote_requests_wait_) open_election_ = std::move(votes);
   lead_ = kNone;
   role_ = Role::kPreCandidate;
   say_.info("{:x} became pre-candidate at term {}", id_, term_);
@@ -130,8 +141,31 @@ void Raft::answer_vote_request(const Message& m) {
   send({.type = response_to(m.type), .to = m.from, .term = m.term});
   if (m.type == MessageType::kVote) {
     election_elapsed_ = 0;
-    vote_ = m.from;
+    cast_vote(m.from);
   }
+}
+
+void Raft::cast_vote(NodeId candidate) {
+  if (std::exchange(vote_, candidate) == candidate || !vote_requests_wait_) return;
+  vote_waits_for_disk_ = true;
+  messages_after_append_.push_back(
+      {.type = MessageType::kStorageAppendResp, .to = id_, .from = kLocalAppendThread, .term = term_, .vote = vote_});
+}
+
+// A candidate cannot know how slow the voters' disks are. Each of them answers the vote request before the next pre-vote.
+void Raft::count_late_vote(const Message& m) {
+  ETCDPP_ASSERT(vote_ == id_ && m.term == term_, "a late vote belongs to this node's own election");
+  Tracker::Votes pre_votes = tracker_.reset_votes(*std::move(open_election_));
+  const bool won = poll(m.from, m.type, !m.reject).result == VoteResult::kWon;
+  open_election_ = tracker_.reset_votes(std::move(pre_votes));
+  if (won) take_office();
+}
+
+void Raft::take_office() {
+  // This node may have been removed before the votes arrived.
+  if (!tracker_.progress.find(id_)) return become_follower(term_, kNone);
+  become_leader();
+  broadcast_append();
 }
 
 Tracker::Tally Raft::poll(NodeId from, MessageType type, bool granted) {
@@ -161,19 +195,15 @@ base::Result<> Raft::step_candidate(Message& m) {
     case MessageType::kVoteResp: {
       // An answer to a pre-vote may arrive after the real election has begun.
       const bool pre = role_ == Role::kPreCandidate;
-      if (pre != (m.type == MessageType::kPreVoteResp)) return {};
+      if (pre != (m.type == MessageType::kPreVoteResp)) {
+        if (pre && open_election_ && promotable()) count_late_vote(m);
+        return {};
+      }
       const Tracker::Tally tally = poll(m.from, m.type, !m.reject);
       say_.info("{:x} has received {} {} votes and {} vote rejections", id_, tally.granted, to_string(m.type), tally.rejected);
       if (tally.result == VoteResult::kWon) {
-        if (pre) {
-          campaign(Campaign::kElection);
-        } else if (!tracker_.progress.find(id_)) {
-          // This node was removed before the votes arrived.
-          become_follower(term_, kNone);
-        } else {
-          become_leader();
-          broadcast_append();
-        }
+        if (pre) campaign(Campaign::kElection);
+        else take_office();
       } else if (tally.result == VoteResult::kLost) {
         // A lost pre-vote has increased nobody's term.
         become_follower(term_, kNone);

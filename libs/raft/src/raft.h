@@ -105,6 +105,9 @@ class Raft {
   void hup(Campaign kind);
   void campaign(Campaign kind);
   void answer_vote_request(const Message& message);
+  void cast_vote(NodeId candidate);
+  void count_late_vote(const Message& message);
+  void take_office();
   Tracker::Tally poll(NodeId from, MessageType type, bool granted);
   base::Result<> step_candidate(Message& message);
   void tick_election();
@@ -195,6 +198,12 @@ class Raft {
   std::vector<Message> messages_after_append_;
   std::vector<ReadState> read_states_;
 
+  /// The next two are used only with Config::vote_requests_wait_for_disk.
+  bool vote_waits_for_disk_ = false;
+  /// The votes of this term, while its candidate has timed out and asks for pre-votes again.
+  std::optional<Tracker::Votes> open_election_;
+
+  /// It is below zero after a slow vote.
   int election_elapsed_ = 0;
   int heartbeat_elapsed_ = 0;
   int randomized_election_ticks_ = 0;

@@ -62,7 +62,12 @@ base::Result<> Raft::step(Message m) {
   }
 
   switch (m.type) {
-    case MessageType::kHup: hup(pre_vote_ ? Campaign::kPreElection : Campaign::kElection); return {};
+    case MessageType::kHup: {
+      // A new term would waste the votes that slow disks are still writing.
+      const bool election_is_open = vote_requests_wait_ && vote_ != kNone && lead_ == kNone;
+      hup(pre_vote_ || election_is_open ? Campaign::kPreElection : Campaign::kElection);
+      return {};
+    }
     case MessageType::kStorageAppendResp: storage_appended(m); return {};
     case MessageType::kStorageApplyResp: storage_applied(m); return {};
     case MessageType::kVote:
@@ -93,6 +98,8 @@ bool Raft::take_higher_term(const Message& m) {
       return false;
     }
   }
+  // The candidate for which this node is writing its vote gets its chance first.
+  if (m.type == MessageType::kPreVote && vote_waits_for_disk_) return false;
   // A pre-vote has the term of an election that has not begun yet, and so has an answer that grants it.
   if (m.type == MessageType::kPreVote || (m.type == MessageType::kPreVoteResp && !m.reject)) return true;
   say_.info("{:x} [term: {}] received a {} message with higher term from {:x} [term: {}]", id_, term_, to_string(m.type), m.from, m.term);
@@ -123,6 +130,7 @@ void Raft::answer_lower_term(const Message& m) {
 }
 
 void Raft::storage_appended(const Message& m) {
+  if (m.vote != kNone) vote_waits_for_disk_ = false;
   if (m.index != 0) log_.stable_to({m.log_term, m.index});
   if (m.snapshot) installed_snapshot(*m.snapshot);
 }
@@ -199,7 +207,9 @@ void Raft::reset(Term term) {
   if (term_ != term) {
     term_ = term;
     vote_ = kNone;
+    vote_waits_for_disk_ = false;
   }
+  open_election_.reset();
   lead_ = kNone;
   election_elapsed_ = 0;
   heartbeat_elapsed_ = 0;

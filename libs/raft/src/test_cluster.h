@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <map>
@@ -24,11 +25,15 @@ struct Member {
   std::vector<Message> append_work;
   std::vector<Message> apply_work;
   bool disk_hangs = false;  ///< In asynchronous mode: nothing is written, and no response is delivered.
+  int write_ticks = 0;      ///< In asynchronous mode: how long a write of entries, a term or a vote takes.
+  int ticks_until_written = 0;
+  std::vector<Message> being_written;
 
   void start() { node = std::make_unique<RawNode>(RawNode::create(config).value()); }
   /// Loses everything that is not on disk.
   void restart() {
     append_work.clear();
+    being_written.clear();
     apply_work.clear();
     config.applied = applied_index;
     storage->set_conf_state(conf_state);
@@ -98,7 +103,10 @@ class Cluster {
   void tick(int count = 1) {
     for (; count > 0; --count) {
       for (const auto& [from, to] : std::exchange(snapshots_sent_, {})) members_.at(from).node->report_snapshot(to, true);
-      for (auto& [id, member] : members_) member.node->tick();
+      for (auto& [id, member] : members_) {
+        member.node->tick();
+        if (member.ticks_until_written > 0) --member.ticks_until_written;
+      }
       settle();
     }
   }
@@ -136,8 +144,13 @@ class Cluster {
         else network_.push_back(std::move(m));
       }
     }
-    for (auto* queue : {&member.append_work, &member.apply_work}) {
-      if (queue == &member.append_work && member.disk_hangs) continue;
+    if (member.being_written.empty() && !member.disk_hangs) {
+      member.being_written.swap(member.append_work);
+      const auto needs_sync = [](const Message& work) { return work.term != 0 || !work.entries.empty(); };
+      member.ticks_until_written = std::ranges::any_of(member.being_written, needs_sync) ? member.write_ticks : 0;
+    }
+    for (auto* queue : {&member.being_written, &member.apply_work}) {
+      if (queue == &member.being_written && member.ticks_until_written > 0) continue;
       for (Message& work : *queue) {
         busy = true;
         if (work.type == MessageType::kStorageAppend) member.write({work.term, work.vote, work.commit}, work.snapshot, work.entries);

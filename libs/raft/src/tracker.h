@@ -65,7 +65,9 @@ class Tracker {
   /// Whether a majority has answered since the marks were last cleared.
   bool quorum_active() const;
 
-  void reset_votes() { votes_.clear(); }
+  using Votes = std::vector<std::pair<NodeId, bool>>;
+  /// Returns the votes that were recorded before.
+  Votes reset_votes(Votes votes = {}) { return std::exchange(votes_, std::move(votes)); }
   /// Only the first vote of a node counts.
   void record_vote(NodeId id, bool granted);
   struct Tally {
@@ -78,7 +80,7 @@ class Tracker {
  private:
   std::optional<bool> vote_of(NodeId id) const;
 
-  std::vector<std::pair<NodeId, bool>> votes_;
+  Votes votes_;
 };
 
 }  // namespace etcdpp::raft
