@@ -42,6 +42,7 @@ GatewayCall::GatewayCall(net::HttpExchangePtr exchange, Parameters parameters)
       started_at_(thread_.now()),
       response_(*exchange_, *p_.types.response, p_.method.kind != net::MethodKind::kUnary) {
   exchange_->set_on_closed([this] { on_disconnected(); });
+  exchange_->set_on_shutdown([this] { on_shutdown(); });
 }
 
 void GatewayCall::begin() {
@@ -333,6 +334,13 @@ void GatewayCall::cancel_call(net::CancelReason reason, net::Status status) {
 void GatewayCall::on_timer() {
   const net::CallRef keep(*this);
   cancel_call(net::CancelReason::kDeadlineExceeded, {net::StatusCode::kDeadlineExceeded, "context deadline exceeded"});
+  complete();
+}
+
+void GatewayCall::on_shutdown() {
+  if (finished_) return;
+  const net::CallRef keep(*this);
+  cancel_call(net::CancelReason::kShutdown, {net::StatusCode::kUnavailable, "etcdserver: server stopped"});
   complete();
 }
 

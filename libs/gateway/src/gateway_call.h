@@ -130,6 +130,7 @@ class GatewayCall final : public net::GrpcCall, private net::Timer {
   void cancel_call(net::CancelReason reason, net::Status status);
   void end_stream_handler();
   void on_disconnected();
+  void on_shutdown();
   /// Ends the response.
   void complete();
   void observe_received(std::string_view message);

@@ -51,6 +51,9 @@ class WebSocket final : public net::HttpExchange, private net::Timer {
     connection_->set_on_writable(low_water, std::move(callback));
   }
   void set_on_closed(std::move_only_function<void()> callback) override { on_closed_ = std::move(callback); }
+  void set_on_shutdown(std::move_only_function<void()> callback) override {
+    connection_->set_on_shutdown(std::move(callback));
+  }
   bool closed() const override { return connection_->closed(); }
 
  private:

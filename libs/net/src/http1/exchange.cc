@@ -73,6 +73,10 @@ void Exchange::disconnect() {
   if (auto callback = std::exchange(on_closed_, nullptr)) callback();
 }
 
+void Exchange::announce_shutdown() {
+  if (auto callback = std::exchange(on_shutdown_, nullptr); callback && open_) callback();
+}
+
 void Exchange::check_writable() {
   if (!open_ || !on_writable_ || !above_low_water_ || sender_->unread() > low_water_) return;
   above_low_water_ = false;

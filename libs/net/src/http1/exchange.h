@@ -56,6 +56,7 @@ class Exchange final : public HttpExchange {
   void set_on_writable(std::size_t low_water, std::move_only_function<void()> callback) override;
   void set_on_closed(std::move_only_function<void()> callback) override { on_closed_ = std::move(callback); }
   bool closed() const override { return !open_; }
+  void set_on_shutdown(std::move_only_function<void()> callback) override { on_shutdown_ = std::move(callback); }
   void close_at_end_of_input() override { closes_at_end_of_input_ = true; }
   bool switch_protocols(const HttpHeaders& headers, std::unique_ptr<HttpUpload> reader) override;
   void report_fault(Fault fault) override {
@@ -66,6 +67,8 @@ class Exchange final : public HttpExchange {
 
   /// The client has gone. The callback for this may destroy the exchange.
   void disconnect();
+  /// The listener stops, and disconnect() follows. The callback for this may complete the response.
+  void announce_shutdown();
   /// The sender is not used any more. Only disconnect() may follow.
   void forget_sender() { sender_ = nullptr; }
   /// Whether a part of the response has been sent.
@@ -93,6 +96,7 @@ class Exchange final : public HttpExchange {
   std::size_t low_water_ = 0;
   std::move_only_function<void()> on_writable_;
   std::move_only_function<void()> on_closed_;
+  std::move_only_function<void()> on_shutdown_;
 };
 
 }  // namespace etcdpp::net

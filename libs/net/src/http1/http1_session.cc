@@ -323,6 +323,8 @@ void Http1Session::abort(CancelReason reason) {
   closing_ = true;
   if (reason != CancelReason::kShutdown) out_.clear();
   if (std::exchange(aborted_, true)) return;
+  keep_alive_ = false;
+  if (exchange_ != nullptr && reason == CancelReason::kShutdown) exchange_->announce_shutdown();
   if (exchange_ != nullptr) disconnect();
   upload_.reset();
 }

@@ -405,7 +405,8 @@ void Http2Call::cancel_call(CancelReason reason) {
       if (!headers_sent_) session_->count_cancellation(thread_.io().now() - started_at_);
       end_call(StatusCode::kDeadlineExceeded, "context deadline exceeded");
       break;
-    case CancelReason::kShutdown: end_call(StatusCode::kUnavailable, "etcdserver: server stopped"); break;
+    // With etcd's exact text, its Go client gives up a watch whose login was cut off.
+    case CancelReason::kShutdown: end_call(StatusCode::kUnavailable, "etcdserver: server stopped; use another member"); break;
     case CancelReason::kClientCancelled:
     case CancelReason::kDisconnected:
     case CancelReason::kBadMessage:

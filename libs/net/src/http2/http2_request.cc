@@ -189,6 +189,10 @@ void Http2Request::disconnect() {
   if (exchange_ != nullptr) exchange_->disconnect();
 }
 
+void Http2Request::announce_shutdown() {
+  if (exchange_ != nullptr) exchange_->announce_shutdown();
+}
+
 void Http2Request::on_stream_close() {
   stop_receiving();
   Timer::cancel();

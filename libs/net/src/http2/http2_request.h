@@ -54,6 +54,7 @@ class Http2Request final : public ResponseSender, private Timer, private Receive
   void after_fill();
   /// Tells the handler that the client has gone.
   void disconnect();
+  void announce_shutdown();
   /// The same, after the end of the stream.
   void on_stream_close();
   /// Whether a handler still has the exchange. If it has, this object must remain, because it counts the memory.

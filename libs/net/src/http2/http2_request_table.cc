@@ -67,11 +67,12 @@ void Http2RequestTable::after_fill() {
   if (!waiting_.empty()) session_.mark_dirty();
 }
 
-void Http2RequestTable::disconnect() {
+void Http2RequestTable::disconnect(bool shutdown) {
   // The callbacks may remove requests.
   std::vector<std::int32_t> streams;
   for (const auto& [stream, request] : requests_) streams.push_back(stream);
   for (const std::int32_t stream : streams) {
+    if (Http2Request* request = shutdown ? find(stream) : nullptr) request->announce_shutdown();
     if (Http2Request* request = find(stream)) request->disconnect();
   }
 }

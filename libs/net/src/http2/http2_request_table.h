@@ -31,7 +31,7 @@ class Http2RequestTable {
   /// Calls those who wait for room, and lets requests go on that waited for room for their answers.
   void after_fill();
   /// The connection is being closed.
-  void disconnect();
+  void disconnect(bool shutdown);
 
   // The requests call the following functions.
 

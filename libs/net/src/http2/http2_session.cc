@@ -604,7 +604,7 @@ void Http2Session::abort(CancelReason reason) {
   }
   if (reason == CancelReason::kShutdown && !fatal_) {
     for (CallRef& call : open) static_cast<Http2Call&>(*call).cancel_call(reason);
-    if (requests_) requests_->disconnect();
+    if (requests_) requests_->disconnect(/*shutdown=*/true);
     if (!std::exchange(closing_, true)) {
       nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(session_), NGHTTP2_NO_ERROR, nullptr, 0);
     }
@@ -613,7 +613,7 @@ void Http2Session::abort(CancelReason reason) {
   aborted_ = fatal_ = true;
   for (CallRef& call : open) static_cast<Http2Call&>(*call).detach(reason);
   if (!requests_) return;
-  requests_->disconnect();  // the callbacks may destroy other exchanges, which look into the table
+  requests_->disconnect(/*shutdown=*/false);  // the callbacks may destroy other exchanges, which look into the table
   requests_.reset();
 }
 

@@ -93,6 +93,9 @@ class HttpExchange {
   /// `callback` runs once, in the thread of the executor, if the client disconnects before the response is complete.
   virtual void set_on_closed(std::move_only_function<void()> callback) = 0;
   virtual bool closed() const = 0;
+  /// `callback` runs once, in the thread of the executor, if the listener is about to close the connection before the
+  /// response is complete. It can still complete the response. Otherwise, the client counts as disconnected.
+  virtual void set_on_shutdown(std::move_only_function<void()> /*callback*/) {}
   /// An HTTP/1.x client that has closed its connection looks like one that has only ended its sending side, and that one
   /// still gets its response. After this call, both count as disconnected. It is for requests that wait without a limit.
   virtual void close_at_end_of_input() {}
