@@ -45,9 +45,9 @@ endif()
 
 # The codec for raft's structs is written by hand. Its headers need no generated class.
 etcdpp_add_library(proto
-  SOURCES src/foreign_message.cc src/raft_codec.cc src/wire.cc src/lock_queue.cc src/canonical_encoding.cc
+  SOURCES src/foreign_message.cc src/raft_codec.cc src/wire.cc src/lock_queue.cc src/canonical_encoding.cc src/v2_request.cc
   DEPS etcdpp::raft etcdpp::messages)
 
 etcdpp_add_test(proto_test
-  SOURCES src/foreign_message_test.cc src/raft_codec_test.cc src/descriptor_test.cc src/canonical_encoding_test.cc
+  SOURCES src/foreign_message_test.cc src/raft_codec_test.cc src/descriptor_test.cc src/canonical_encoding_test.cc src/v2_request_test.cc
   DEPS etcdpp::proto etcdpp_test_support)

@@ -13,6 +13,7 @@
 #include <etcdpp/inspect/log/records.h>
 #include <etcdpp/inspect/running_member.h>
 #include <etcdpp/proto/raft_codec.h>
+#include <etcdpp/proto/v2_request.h>
 #include <etcdpp/proto/wire.h>
 #include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/record_data.h>
@@ -25,13 +26,13 @@ namespace {
 /// Whether an entry asks for a change of keys, leases, alarms, users, roles or members. etcd does not always record the
 /// index of other entries in its database, so they say nothing.
 bool asks_for_a_change(const raft::Entry& entry) {
-  // These are the numbers of fields in InternalRaftRequest. Every request of API v2 has field 2.
-  constexpr std::uint32_t kVersion2 = 2;
+  // These are the numbers of fields in InternalRaftRequest.
   constexpr std::array<std::uint32_t, 19> kChanges = {4,    5,    6,    7,    8,    9,    10,   1000, 1011, 1100,
                                                       1101, 1103, 1104, 1105, 1200, 1201, 1203, 1204, 1302};
   if (entry.type != raft::EntryType::kNormal) return true;
+  if (proto::find_v2_request(entry.data.view())) return false;
   proto::WireReader reader(entry.data.view());
-  while (reader.next() && reader.number() != kVersion2)
+  while (reader.next())
     if (std::ranges::binary_search(kChanges, reader.number())) return true;
   return false;
 }

@@ -105,7 +105,7 @@ base::Result<std::vector<std::string>> PastStates::check_snapshots() {
       doubts.push_back("No later database confirms that the log in " + log + " continues " + path(way) + ". If the cluster was restored after that snapshot was saved, it does not, and the result is wrong.");
     } else if (const auto replay = follow(way, {.index = known->index}); !replay) {
       doubts.push_back("It cannot be checked whether the log in " + log + " continues " + path(way) + ": " + replay.error().message() + ".");
-    } else if ((*replay)->revision() != known->revision) {
+    } else if (!(*replay)->v2_probes().explain(known->revision, (*replay)->revision())) {
       return base::Error(Errc::kOtherCluster, "the log in " + log + " does not continue " + path(way) + ": together they lead to revision " + std::to_string((*replay)->revision()) + ", where " +
                                                             by + " has " + std::to_string(known->revision) + ". The cluster has probably been restored since; name a newer snapshot");
     }
@@ -133,7 +133,7 @@ base::Result<PastPoint> PastStates::reach(const PastTarget& target, const std::f
     tried = std::max(tried, way.end());
     if (!is_at(*replay, target)) return std::optional<PastPoint>();
     ETCDPP_TRY(then(*replay));
-    return std::optional(PastPoint{replay->index(), replay->revision(), way});
+    return std::optional(PastPoint{replay->index(), replay->revision(), way, replay->v2_probes()});
   };
   // The nearest beginning is best. Another one can only be better if its way is longer.
   for (const Way& way : ways_ | std::views::reverse) {

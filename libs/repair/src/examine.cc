@@ -7,6 +7,7 @@
 #include <etcdpp/base/storage_fault.h>
 #include <etcdpp/repair/errc.h>
 #include <etcdpp/repair/known_loss.h>
+#include <etcdpp/repair/start_checks.h>
 #include <etcdpp/wal/remains.h>
 #include <etcdpp/wal/wal.h>
 
@@ -51,7 +52,7 @@ class Examiner {
     }
     facts.floor = promises.floor;
     facts.log_has_history = promises.log_has_history && !facts.log_damaged && facts.database_damaged &&
-                            wal::find_start(env_, wal_dir_, 0).has_value();
+                            checks().check_rebuild(std::nullopt).has_value();
     count_voters(promises, facts);
     facts.refilled_recently = is_recent(promises.tally(Method::kRefill));
     facts.replayed_recently = is_recent(promises.tally(Method::kReplay));
@@ -147,7 +148,15 @@ class Examiner {
     if (finding_ == Kind::kDatabase || database_.unreadable) return true;
     // A missing or outdated database is damage only if the WAL cannot bring it up to date.
     if (wal_is_damaged) return !database_.exists;
-    return finding_ == Kind::kUnclear && lacks_entries_after(database_.index);
+    return finding_ == Kind::kUnclear && (lacks_entries_after(database_.index) || must_not_be_rebuilt());
+  }
+
+  StartChecks checks() const { return {env_, setting_.data_dir, setting_.wal_dir}; }
+
+  bool must_not_be_rebuilt() const {
+    if (!log_) return false;
+    const auto checked = checks().check_rebuild(database_.exists ? std::optional(database_.index) : std::nullopt);
+    return !checked && checked.error().code == Errc::kFilesMismatch;
   }
 
   bool lacks_entries_after(raft::Index index) const {

@@ -7,6 +7,7 @@
 
 #include <etcdpp/backend/received_database.h>
 #include <etcdpp/base/storage_fault.h>
+#include <etcdpp/proto/v2_request.h>
 #include <etcdpp/raft/errc.h>
 #include <etcdpp/repair/errc.h>
 #include <etcdpp/repair/known_loss.h>
@@ -116,6 +117,22 @@ base::Result<> StartChecks::check_history(DatabasePosition database, const std::
                         "use a database and a log of the same member and time");
 }
 
+base::Result<> StartChecks::check_rebuild(std::optional<raft::Index> applied) const {
+  ETCDPP_ASSIGN(const wal::Start start, find_wal_start(applied.value_or(0)));
+  if (applied && !start.replays) return {};
+  ETCDPP_ASSIGN(const wal::ReadResult read, wal::read_all(env_, paths_.wal_dir(), start.marker));
+  const auto probe = std::ranges::find_if(read.entries, [applied](const raft::Entry& entry) {
+    return entry.index > applied.value_or(0) && proto::is_v2_probe(entry);
+  });
+  if (probe == read.entries.end()) return {};
+  return base::Error(
+      Errc::kFilesMismatch,
+      fmt::format(
+          "the database in {} is missing or outdated, and a replay of the WAL could change its revisions: entry "
+          "{} is a health probe of etcd's v2 API, which etcdpp 0.3.0 and older took for a write",
+          data_dir_, probe->index));
+}
+
 base::Result<> StartChecks::dry_run(const std::optional<EtcdDatabase>& etcd) const {
   ETCDPP_ASSIGN(const wal::Metadata owner, wal::read_metadata(env_, paths_.wal_dir()));
   std::string path = paths_.database();
@@ -140,7 +157,18 @@ base::Result<> StartChecks::dry_run(const std::optional<EtcdDatabase>& etcd) con
   ETCDPP_TRY(check_segment(promises));
   ETCDPP_ASSIGN(const wal::ReadResult read, wal::read_as_open(env_, paths_.wal_dir(), start.marker, database.index));
   ETCDPP_TRY(check_hard_state(promises, read.hard_state));
-  return etcd || start.replays ? check_history(database, read.entries) : base::Result<>();
+  if (etcd || start.replays) ETCDPP_TRY(check_history(database, read.entries));
+  if (!etcd && (!own.exists || !promises.floor))
+    ETCDPP_TRY(check_rebuild(own.exists ? std::optional(own.index) : std::nullopt));
+  const auto v2_write = std::ranges::find_if(read.entries, [&database](const raft::Entry& entry) {
+    if (entry.index <= database.index || entry.type != raft::EntryType::kNormal) return false;
+    const auto request = proto::find_v2_request(entry.data.view());
+    return request && request->kind == proto::V2Request::Kind::kWrite;
+  });
+  if (v2_write == read.entries.end()) return {};
+  return base::Error(Errc::kFilesMismatch,
+                     fmt::format("entry {} in {} is a write of etcd's v2 API, at which a member stops", v2_write->index,
+                                 paths_.wal_dir()));
 }
 
 std::optional<Finding::Kind> StartChecks::classify(const base::Error& error) const {

@@ -7,7 +7,7 @@ etcdpp_add_library(state
     src/apply/quota.cc src/apply/txn.cc
     src/entry/deep_stack.cc src/entry/entry_decoder.cc src/entry/legacy_request.cc src/entry/request_codec.cc
     src/metrics/health_checks.cc src/metrics/promotions.cc src/metrics/request_times.cc
-    src/replay/replay.cc src/stored_users.cc src/apply/auth.cc src/replacement.cc
+    src/replay/replay.cc src/replay/v2_probes.cc src/stored_users.cc src/apply/auth.cc src/replacement.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::proto etcdpp::wal etcdpp::bolt etcdpp::backend etcdpp::mvcc
     etcdpp::exchange etcdpp::lease etcdpp::auth etcdpp::metrics etcdpp::query etcdpp::messages
   PRIVATE_DEPS etcdpp::credentials fmt::fmt nlohmann_json::nlohmann_json)

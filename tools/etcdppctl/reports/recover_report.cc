@@ -165,6 +165,7 @@ std::vector<std::string> RecoverReport::losses() const {
   if (choice.database && members[choice.database->member].databases[choice.database->database].disputed)
     found.push_back("Some values may be wrong: the databases disagree, and no majority confirms the one that is used. If another one is right, name only its directory.");
   found.insert(found.end(), merge.losses.begin(), merge.losses.end());
+  if (!v2_warning.empty()) found.push_back(v2_warning);
   std::uint64_t committed = 0;
   for (const MemberFiles& member : members) {
     if (member.log) committed = std::max(committed, member.log->commit);

@@ -54,6 +54,8 @@ struct RecoverReport {
     std::string why;
   };
   std::optional<NotApplied> not_applied{};
+  /// See server::V2Probes::warning().
+  std::string v2_warning{};
   /// It is empty unless the chosen database is damaged.
   recovery::MergeReport merge{};
 

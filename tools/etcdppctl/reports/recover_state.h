@@ -17,6 +17,8 @@ namespace etcdpp::ctl {
 struct Rebuilt {
   std::optional<RecoverReport::NotApplied> not_applied{};
   recovery::MergeReport merge{};
+  /// See server::V2Probes::warning().
+  std::string v2_warning{};
 };
 
 /// Writes the chosen database into the new file `snapshot`, with as many of the entries after it as can be applied.

@@ -47,6 +47,9 @@ struct PastSearch {
       if (wish.latest && fetched.times.last && fetched.times.last->index == target.index)
         report.moment = fetched.times.last;
       ETCDPP_TRY(check_revision(*report.point, report.moment));
+      server::V2Probes probes = report.point->v2_probes;
+      if (report.moment && report.moment->revision == report.point->revision) probes.skipped = 0;
+      if (std::string warning = probes.warning(); !warning.empty()) report.doubts.push_back(std::move(warning));
     }
     if (wish.dry_run) {
       ETCDPP_ASSIGN(report.ranges, states.ranges());
@@ -88,7 +91,7 @@ struct PastSearch {
                          fmt::format("these files have revision {} after entry {}, and not {}; name the same files as "
                                      "for the first member",
                                      point.revision, point.index, *wish.state.revision));
-    if (moment && moment->revision != point.revision)
+    if (moment && !point.v2_probes.explain(moment->revision, point.revision))
       return base::Error(recovery::Errc::kOtherCluster,
                          fmt::format("at entry {}, the archive had revision {}, and these files lead to {}. They come "
                                      "from two clusters with the same ids; name only the directories of one",
@@ -143,6 +146,16 @@ base::Result<PastReport> find_past_state(PastSources& sources, const PastWish& w
   auto found = search.run(may_skip_chapters ? kNeeded : kAll, work.path() + "/first");
   // Perhaps the moments have misled. If not, this gives the better message.
   if (!found && may_skip_chapters) found = search.run(kAll, work.path() + "/all");
+  // The archive may have counted v2 probes as revisions. The wanted one then comes later than the objects' names say.
+  if (!found && found.error().code == recovery::Errc::kUnreachable && wish.state.revision && !wish.state.index &&
+      sources.timeline != nullptr && !fetched.shortfall) {
+    const archive::Span rest{sources.timeline->span_of(*wish.state.revision).from, fetched.times.last->index};
+    ETCDPP_TRY(base::posix_env().make_directories(work.path() + "/rest"));
+    ETCDPP_ASSIGN(fetched.directories, sources.reader.fetch(*sources.timeline, rest, work.path() + "/rest"));
+    paths = fetched.directories;
+    paths.insert(paths.end(), sources.files.begin(), sources.files.end());
+    found = search.run(kAll, work.path() + "/later");
+  }
   if (!found) {
     base::Error error(found.error().code, sources.about_objects(found.error().details()));
     if (fetched.shortfall && error.code == recovery::Errc::kUnreachable)

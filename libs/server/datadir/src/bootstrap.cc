@@ -232,11 +232,12 @@ base::Result<Bootstrapped> restart(const BootstrapOptions& o, bool restored) {
   ETCDPP_TRY(recover_snapshot(o.config, o.env, o.logger));
   // This is checked before an empty database is created, because that would be in the way when the operator restores
   // the right one.
-  if (!o.env.exists(backend::database_path(database.data_dir))) ETCDPP_TRY(start_checks(o).find_wal_start(0));
+  if (!o.env.exists(backend::database_path(database.data_dir))) ETCDPP_TRY(start_checks(o).check_rebuild(std::nullopt));
   ETCDPP_ASSIGN(boot.applied, AppliedState::open(state));
   const AppliedState& applied = *boot.applied;
   const std::uint64_t consistent_index = applied.opened_index();
   ETCDPP_ASSIGN(wal::Start found, start_checks(o).find_wal_start(consistent_index));
+  if (found.replays && !promises.floor) ETCDPP_TRY(start_checks(o).check_rebuild(consistent_index));
   wal::SnapshotMarker& start = found.marker;
   wal::OpenOptions open;
   open.consistent_index = consistent_index;

@@ -18,12 +18,12 @@
 #include <etcdpp/exchange/advice.h>
 #include <etcdpp/exchange/errc.h>
 #include <etcdpp/exchange/import.h>
+#include <etcdpp/proto/v2_request.h>
 #include <etcdpp/repair/known_loss.h>
 #include <etcdpp/repair/promises.h>
 #include <etcdpp/repair/start_checks.h>
 #include <etcdpp/state/apply/applier.h>
 #include <etcdpp/state/entry/entry_decoder.h>
-#include <etcdpp/state/entry/legacy_request.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/wal/has_entry.h>
 #include <etcdpp/wal/layout.h>
@@ -102,12 +102,10 @@ base::Result<> check_facts(const TakeoverOptions& o, const std::string& database
 std::optional<std::string> unknown_request(const raft::Entry& entry, EntryDecoder& decoder) {
   if (entry.type == raft::EntryType::kConfChangeV2) return "a joint configuration change";
   if (entry.type == raft::EntryType::kConfChange || entry.data.empty()) return std::nullopt;
-  bool known = false;
+  bool known = true;
   const auto decoded = decoder.decode(entry.data.view(), [&known](const etcdserverpb::InternalRaftRequest& r) { known = can_apply(r); });
-  if (known) return std::nullopt;
-  const auto legacy = read_legacy_request(entry.data.view());
-  if (!decoded && legacy && legacy->is_announcement()) return std::nullopt;
-  return "an entry that is not a request of etcd 3.5 to 3.7";
+  if (decoded && known) return std::nullopt;
+  return proto::find_v2_request(entry.data.view()) ? "a write of the v2 API" : "an entry that is not a request of etcd 3.5 to 3.7";
 }
 
 base::Result<> check_v2_store(const TakeoverOptions& o, const std::string& database, const exchange::EtcdFacts& facts, const wal::SnapshotMarker& marker,

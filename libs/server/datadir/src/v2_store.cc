@@ -7,7 +7,7 @@
 #include <fmt/ranges.h>
 
 #include <etcdpp/base/bytes.h>
-#include <etcdpp/state/entry/legacy_request.h>
+#include <etcdpp/proto/v2_request.h>
 #include <etcdpp/wal/snapshot_file.h>
 
 namespace etcdpp::server {
@@ -16,7 +16,7 @@ namespace {
 
 bool writes_v2_key(const raft::Entry& entry) {
   if (entry.type != raft::EntryType::kNormal) return false;
-  const auto request = read_legacy_request(entry.data.view());
+  const auto request = proto::find_v2_request(entry.data.view());
   return request && (request->method == "PUT" || request->method == "POST") && request->path.starts_with("/1/");
 }
 

@@ -6,6 +6,7 @@
 #include <etcdpp/member/loops/log_pace.h>
 #include <etcdpp/state/entry/request_codec.h>
 #include <etcdpp/state/errc.h>
+#include <etcdpp/state/replay/v2_probes.h>
 
 #include "snapshot/snapshotter.h"
 #include "tasks/auto_compactor.h"
@@ -118,6 +119,9 @@ base::Result<> Member::assemble(Bootstrapped boot) {
   store.publish(applied);
   event_log_->reset(store.revision());
   options_.logger.info("kvstore restored", {{"current-rev", store.revision()}});
+  if (const std::int64_t probes = count_stored_v2_probes(store); probes != 0)
+    options_.logger.error("etcdpp 0.3.0 or older took health probes of etcd's v2 API for writes, so this member's revisions may differ from the others'",
+                          {{"probes", probes}, {"next-step", "run `etcdppctl member repair " + base::hex(boot_.member_id) + "`, which refills it if a majority differs"}});
   log_quota(options_.logger, config.quota_backend_bytes, quota_);
 
   ETCDPP_TRY(assemble_raft_loop(applied));

@@ -150,6 +150,7 @@ class Recovery {
     ETCDPP_ASSIGN(report_.choice, recovery::choose(report_.members));
     ETCDPP_ASSIGN(const Rebuilt rebuilt, rebuild_state(report_.members, report_.choice, snapshot_, progress_));
     report_.not_applied = rebuilt.not_applied;
+    report_.v2_warning = rebuilt.v2_warning;
     report_.merge = rebuilt.merge;
     return weigh_other_histories(report_, snapshot_, progress_);
   }

@@ -1,7 +1,6 @@
 #include "entry_view.h"
 
-#include <algorithm>
-
+#include <etcdpp/proto/v2_request.h>
 #include <etcdpp/proto/wire.h>
 
 namespace etcdpp::inspect::log {
@@ -19,28 +18,19 @@ void view_header(base::BytesView bytes, EntryView& entry) {
   }
 }
 
-// Whether the text is a method of etcd 2's store: GET, QGET, PUT, POST, DELETE or SYNC. In a request to that store,
-// field 2 is the method. In an InternalRaftRequest, field 2 is a message, which begins with the tag of its id, and that
-// is not a letter.
-bool is_v2_method(base::BytesView text) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) { return c >= 'A' && c <= 'Z'; });
-}
-
-void view_v2_request(base::BytesView body, EntryView& entry) {
-  entry.request = &kV2Request;
-  entry.body = body;
-  entry.kind = kV2Request.name;
-  proto::WireReader reader(body);
-  while (reader.next()) {
-    if (reader.number() == 1 && reader.is_varint()) entry.request_id = reader.varint();
-    else if (reader.number() == 3 && reader.is_bytes() && reader.bytes().starts_with("/2/users")) entry.request = &kV2UserRequest;
+void view_v2_request(const proto::V2Request& request, EntryView& entry) {
+  if (request.method.empty()) {
+    entry.kind = "undecodable";
+    return;
   }
-  if (reader.ok()) return;
-  entry.request = nullptr;
-  entry.kind = "undecodable";
+  entry.request = request.path.starts_with("/2/users") ? &kV2UserRequest : &kV2Request;
+  entry.request_id = request.id;
+  entry.body = request.encoded;
+  entry.kind = kV2Request.name;
 }
 
 void view_request(EntryView& entry) {
+  if (const auto v2 = proto::find_v2_request(entry.data)) return view_v2_request(*v2, entry);
   entry.kind = "none";
   proto::WireReader reader(entry.data);
   while (reader.next()) {
@@ -49,8 +39,6 @@ void view_request(EntryView& entry) {
     } else if (reader.number() == kRequestHeaderField && reader.is_bytes()) {
       entry.has_outer_id = entry.request_id != 0;
       view_header(reader.bytes(), entry);
-    } else if (reader.number() == kV2RequestField && reader.is_bytes()) {
-      return view_v2_request(is_v2_method(reader.bytes()) ? entry.data : reader.bytes(), entry);
     } else if (const Field* field = kRequestType.find(reader.number()); field && reader.is_bytes()) {
       entry.request = field;
       entry.body = reader.bytes();

@@ -29,6 +29,7 @@ struct PastPoint {
   std::int64_t revision = 0;
   /// From what it was made.
   Way way{};
+  server::V2Probes v2_probes{};
 };
 
 /// Revisions that follow each other, each of which can be made.

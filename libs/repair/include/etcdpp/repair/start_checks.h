@@ -53,6 +53,9 @@ class StartChecks {
   base::Result<> check_hard_state(const Promises& promises, const raft::HardState& state) const;
   /// Fails if the database's last entry has another term in the WAL.
   base::Result<> check_history(DatabasePosition database, const std::vector<raft::Entry>& entries) const;
+  /// Fails if the database must be rebuilt from the WAL, and might then have other revisions than it had
+  /// (proto::is_v2_probe). `applied` is the index of the database, or empty if there is none.
+  base::Result<> check_rebuild(std::optional<raft::Index> applied) const;
 
   /// Runs all checks after check_known_loss(), and returns the first error. It does not verify the database's rows.
   base::Result<> dry_run(const std::optional<EtcdDatabase>& etcd) const;

@@ -9,8 +9,8 @@
 #include <etcdpp/base/human_bytes.h>
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/mvcc/errc.h>
+#include <etcdpp/proto/v2_request.h>
 #include <etcdpp/state/cluster_version.h>
-#include <etcdpp/state/entry/legacy_request.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/known_bugs.h>
 #include <etcdpp/state/small_buckets.h>
@@ -245,10 +245,6 @@ void ApplyLoop::apply_normal(const raft::Entry& entry) {
                           base::Error(decoded.error().code, fmt::format("entry {}: {}", entry.index, decoded.error().context)));
     return;
   }
-  if (const auto legacy = read_legacy_request(entry.data.view()); legacy && legacy->is_announcement()) {
-    if (const auto request = legacy->translated()) apply_request(entry, *request);
-    return;
-  }
   leaves_out(entry, decoded.error());
 }
 
@@ -259,13 +255,17 @@ bool ApplyLoop::leaves_out(const raft::Entry& entry, const base::Error& why) {
     state_->logger.warn("COMMITTED ENTRY SKIPPED because --force-skip-entry names it", {{"entry", which}});
     return true;
   }
-  ports_.failure.report(
-      "committed entry cannot be applied",
-      base::Error(Errc::kMalformedEntry, which).with_next_step(
-                  fmt::format("To see it, run `{}`. If a newer release wrote it, start that release. Otherwise, start "
-                              "this member once with --force-skip-entry={}; it then continues without this entry. But if other members "
-                              "have applied the entry, replace this member instead, because its data would differ from theirs",
-                              base::ShellCommand("waldump").flag("--index", std::to_string(entry.index)).path(ports_.wal_directory).text(), entry.index)));
+  const std::string show = base::ShellCommand("waldump").flag("--index", std::to_string(entry.index)).path(ports_.wal_directory).text();
+  const std::string next_step =
+      entry.type == raft::EntryType::kNormal && proto::find_v2_request(entry.data.view())
+          ? fmt::format("To see it, run `{}`. Restart the etcd members without --enable-v2. Then start this member once with --force-skip-entry={}, "
+                        "which changes no v3 key. If more v2 writes follow, skip each of them",
+                        show, entry.index)
+          : fmt::format("To see it, run `{}`. If a newer release wrote it, start that release. Otherwise, start "
+                        "this member once with --force-skip-entry={}; it then continues without this entry. But if other members "
+                        "have applied the entry, replace this member instead, because its data would differ from theirs",
+                        show, entry.index);
+  ports_.failure.report("committed entry cannot be applied", base::Error(Errc::kMalformedEntry, which).with_next_step(next_step));
   return false;
 }
 

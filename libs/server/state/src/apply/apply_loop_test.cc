@@ -5,6 +5,7 @@
 #include <etcdpp/state/entry/request_codec.h>
 
 #include <support/deep_requests.h>
+#include <support/v2_entries.h>
 
 using namespace etcdpp;
 
@@ -111,9 +112,8 @@ TEST_CASE("apply loop: the last voter cannot be removed, and the member goes on"
   CHECK(l.loop->facts()->membership.find(5) != nullptr);
 }
 
-TEST_CASE("apply loop: announcements of etcd's second API are translated, its other requests stop the member") {
-  const auto text = [](char tag, std::string_view value) { return std::string{tag, static_cast<char>(value.size())} + std::string(value); };
-  const auto legacy = [text](std::string_view path, std::string_view value = {}) { return "\x08\x05\x12\x03PUT" + text('\x1a', path) + text('\x22', value); };
+TEST_CASE("apply loop: v2 announcements are translated, v2 reads are skipped, and a v2 write stops the member") {
+  const auto legacy = [](std::string_view path, std::string_view value = {}) { return test::v2_entry("PUT", path, value); };
   Loop l;
   server::MemberRecord member;
   member.id = 0x5a;
@@ -128,8 +128,14 @@ TEST_CASE("apply loop: announcements of etcd's second API are translated, its ot
   CHECK(facts->membership.find(0x5a)->name == "old");
   CHECK(facts->membership.find(0x5a)->client_urls == std::vector<std::string>{"http://c"});
   CHECK(facts->membership.cluster_version() == "3.5.0");
-  l.apply(legacy("/1/some-key"));
-  CHECK(l.failed.find("entry 6 of term 3") != std::string::npos);
+  l.apply(test::v2_entry("QGET", ""));
+  l.apply(test::v2_entry("SYNC", ""));
+  l.apply(test::v2_entry("QGET", "/1/some-key"));
+  CHECK(l.failed.empty());
+  CHECK(l.loop->applied_index() == 8);
+  CHECK(l.store->revision() == 2);
+  l.apply(legacy("/1/app/version", "3.6.0"));
+  CHECK(l.failed.find("entry 9 of term 3") != std::string::npos);
 }
 
 TEST_CASE("apply loop: an entry that deletes many keys waits for a thread that may take long") {

@@ -7,16 +7,27 @@
 #include <etcdpp/state/errc.h>
 
 #include "deep_stack.h"
+#include "legacy_request.h"
 
 namespace etcdpp::server {
 
 using etcdserverpb::InternalRaftRequest;
 
 namespace {
+
 constexpr std::size_t kArenaBytesKept = 1u << 18;
+
+base::Result<> decode_v2(const proto::V2Request& request, const EntryDecoder::Use& use) {
+  if (request.kind == proto::V2Request::Kind::kWrite) return base::Error(Errc::kMalformedEntry, "it is a write of the v2 API");
+  if (request.kind == proto::V2Request::Kind::kNoChange) return {};
+  if (const auto translated = translate_announcement(request)) use(*translated);
+  return {};
 }
 
+}  // namespace
+
 base::Result<> EntryDecoder::decode(base::BytesView data, const Use& use) {
+  if (const auto v2 = proto::find_v2_request(data)) return decode_v2(*v2, use);
   auto& request = *InternalRaftRequest::default_instance().New(&arena_);
   // The limits of the parser are stricter than etcd's. So data that it accepts is valid, and other data is checked in
   // detail.

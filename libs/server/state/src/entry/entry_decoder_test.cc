@@ -4,12 +4,13 @@
 
 #include <etcdpp/proto/foreign_message.h>
 #include <etcdpp/proto/wire.h>
+#include <etcdpp/state/apply/applier.h>
 #include <etcdpp/state/entry/entry_decoder.h>
-#include <etcdpp/state/entry/legacy_request.h>
 #include <etcdpp/state/entry/request_codec.h>
 #include <etcdpp/state/errc.h>
 
 #include <support/deep_requests.h>
+#include <support/v2_entries.h>
 
 using namespace etcdpp;
 using etcdserverpb::InternalRaftRequest;
@@ -56,24 +57,13 @@ TEST_CASE("entry decoder: what is no request is refused") {
   }
 }
 
-TEST_CASE("legacy request: announcements are told from other requests of etcd's second API") {
-  const auto request = [](std::string_view method, std::string_view path) {
-    std::string bytes("\x08\x05\x12");
-    proto::append_varint(method.size(), bytes);
-    bytes.append(method).append("\x1a");
-    proto::append_varint(path.size(), bytes);
-    return bytes.append(path).append("\x22\x02{}\x28\x00", 6);
-  };
-  const auto announces = [](const std::string& bytes) {
-    const auto legacy = server::read_legacy_request(bytes);
-    return legacy && legacy->is_announcement();
-  };
-  CHECK(announces(request("PUT", "/0/members/8e9e05c52164694d/attributes")));
-  CHECK(announces(request("PUT", "/0/version")));
-  CHECK_FALSE(announces(request("PUT", "/0/members/8e9e05c52164694d/version")));
-  CHECK_FALSE(announces(request("PUT", "/1/attributes")));
-  CHECK_FALSE(announces(request("DELETE", "/0/version")));
-  CHECK_FALSE(announces(request("PUT", "/1/key")));
-  CHECK_FALSE(announces("\x08"));
-  CHECK_FALSE(announces("\x0a\x01x"));
+TEST_CASE("entry decoder: every v3 request that etcd 3.4 to 3.7 propose can be applied") {
+  EntryDecoder decoder;
+  for (const unsigned field : {3u,    4u,    5u,    6u,    7u,    8u,    9u,    10u,   11u,   1000u, 1011u, 1012u, 1013u, 1100u, 1101u,
+                               1102u, 1103u, 1104u, 1105u, 1106u, 1107u, 1200u, 1201u, 1202u, 1203u, 1204u, 1300u, 1301u, 1302u, 9900u}) {
+    CAPTURE(field);
+    bool known = false;
+    REQUIRE(decoder.decode(test::bytes_field(field, "") + test::bytes_field(100, "\x08\x07"), [&](const InternalRaftRequest& r) { known = server::can_apply(r); }));
+    CHECK(known);
+  }
 }

@@ -1,10 +1,9 @@
-#include <etcdpp/state/entry/legacy_request.h>
+#include "legacy_request.h"
 
 #include <charconv>
 
 #include <nlohmann/json.hpp>
 
-#include <etcdpp/proto/wire.h>
 #include <etcdpp/state/cluster_version.h>
 
 namespace etcdpp::server {
@@ -15,15 +14,10 @@ constexpr std::string_view kMembers = "/members/", kAttributes = "/attributes";
 
 }  // namespace
 
-bool LegacyRequest::is_announcement() const {
-  if (method != "PUT") return false;
-  return path.contains(kMembers) ? path.ends_with(kAttributes) : path.ends_with("/version");
-}
-
-std::optional<etcdserverpb::InternalRaftRequest> LegacyRequest::translated() const {
-  if (!is_announcement()) return std::nullopt;
+std::optional<etcdserverpb::InternalRaftRequest> translate_announcement(const proto::V2Request& announcement) {
+  const base::BytesView path = announcement.path, value = announcement.value;
   etcdserverpb::InternalRaftRequest request;
-  request.mutable_header()->set_id(id);
+  request.mutable_header()->set_id(announcement.id);
   const std::size_t members = path.find(kMembers);
   if (members == path.npos) {
     if (!Version::parse(value)) return std::nullopt;
@@ -43,22 +37,6 @@ std::optional<etcdserverpb::InternalRaftRequest> LegacyRequest::translated() con
   if (const auto urls = attributes.find("clientURLs"); urls != attributes.end() && urls->is_array())
     for (const auto& url : *urls)
       if (url.is_string()) set.mutable_member_attributes()->add_client_urls(url.get<std::string>());
-  return request;
-}
-
-std::optional<LegacyRequest> read_legacy_request(base::BytesView data) {
-  LegacyRequest request;
-  proto::WireReader reader(data);
-  while (reader.next_or_group()) {
-    const std::uint32_t number = reader.number();
-    if (number > 4) continue;
-    if (number == 1 ? !reader.is_varint() : !reader.is_bytes()) return std::nullopt;
-    if (number == 1) request.id = reader.varint();
-    else if (number == 2) request.method = reader.bytes();
-    else if (number == 3) request.path = reader.bytes();
-    else request.value = reader.bytes();
-  }
-  if (!reader.ok()) return std::nullopt;
   return request;
 }
 

@@ -8,6 +8,7 @@
 #include <etcdpp/bolt/file_writer.h>
 #include <etcdpp/exchange/export.h>
 #include <etcdpp/exchange/import.h>
+#include <etcdpp/proto/v2_request.h>
 #include <etcdpp/state/apply/apply_loop.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/failure.h>
@@ -69,6 +70,7 @@ class Replay::State {
 
   base::Result<> apply(const raft::Entry& entry) {
     if (entry.index <= loop_->applied_index()) return {};
+    if (proto::is_v2_probe(entry)) ++skipped_v2_probes_;
     raft::Message message;
     message.entries.push_back(entry);
     loop_->commit(std::move(message));
@@ -82,6 +84,7 @@ class Replay::State {
 
   std::uint64_t index() const { return loop_->applied_index(); }
   std::int64_t revision() const { return applied_->store.revision(); }
+  V2Probes v2_probes() const { return {.stored = count_stored_v2_probes(applied_->store), .skipped = skipped_v2_probes_}; }
 
   /// Finishes compactions and commits, and begins an export of the result.
   base::Result<std::unique_ptr<exchange::Export>> settle() {
@@ -175,6 +178,7 @@ class Replay::State {
   Waiters waiters_;
   Failure failure_{base::null_logger(), {}};
   MemberState member_;
+  std::int64_t skipped_v2_probes_ = 0;
   bool commit_due_ = false;
   bool disk_full_ = false;
   std::unique_ptr<ApplyLoop> loop_;
@@ -192,6 +196,7 @@ base::Result<std::unique_ptr<Replay>> Replay::open(const Options& options) {
 base::Result<> Replay::apply(const raft::Entry& entry) { return state_->apply(entry); }
 std::uint64_t Replay::index() const { return state_->index(); }
 std::int64_t Replay::revision() const { return state_->revision(); }
+V2Probes Replay::v2_probes() const { return state_->v2_probes(); }
 std::uint64_t Replay::user_changes() const { return 0; }
 base::Result<> Replay::save(const std::string& path) { return state_->save(path); }
 base::Result<exchange::RowSource> Replay::rows() { return state_->rows(); }

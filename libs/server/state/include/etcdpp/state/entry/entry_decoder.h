@@ -26,6 +26,9 @@ class EntryDecoder {
   /// clients of etcdpp may nest it, the call happens in a thread with a larger stack, while this one waits. In the case
   /// of an error, `use` was not called: kMalformedEntry if the data is not a request, kNoStack if the system refuses
   /// the thread.
+  ///
+  /// Of the requests of etcd's v2 API, an announcement is translated, a write is an error, and the others succeed
+  /// without a call of `use`.
   base::Result<> decode(base::BytesView data, const Use& use);
 
  private:

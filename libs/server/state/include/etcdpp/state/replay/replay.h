@@ -10,6 +10,7 @@
 #include <etcdpp/exchange/row_source.h>
 #include <etcdpp/mvcc/commit_observer.h>
 #include <etcdpp/raft/types.h>
+#include <etcdpp/state/replay/v2_probes.h>
 
 namespace etcdpp::server {
 
@@ -44,6 +45,7 @@ class Replay {
   /// The last entry that was applied, and the revision after it.
   std::uint64_t index() const;
   std::int64_t revision() const;
+  V2Probes v2_probes() const;
   /// How many changes of users or roles were left out. It is always 0, and remains for programs of the first release.
   std::uint64_t user_changes() const;
 
