@@ -122,7 +122,7 @@ void MetricsPage::collect_server(Families& families) const {
                    number(metrics.slow_applies.value()));
   families.counter("etcd_server_slow_read_indexes_total", "Times that the leader kept linearizable reads waiting for 500 ms or more.",
                    number(cluster_.read_indexer().slow_rounds()));
-  families.counter("etcd_server_read_indexes_failed_total", "Times that a change of the leader ended linearizable reads.",
+  families.counter("etcd_server_read_indexes_failed_total", "Times that linearizable reads were repeated because the leader changed.",
                    number(cluster_.read_indexer().failed_rounds()));
   const config::FeatureGates& gates = basics_.config.feature_gates;
   const auto gate = [&](const char* name, const char* stage, bool on) {

@@ -135,8 +135,12 @@ void ReadIndexer::leader_found() { must_ask_ = true; }
 
 void ReadIndexer::leader_changed(AnswerBatch& answers) {
   if (!rounds_.empty()) failed_.fetch_add(1, std::memory_order_relaxed);
-  for (Round& round : rounds_) answer(std::move(round.reads), base::Error(Errc::kLeaderChanged), answers);
-  rounds_.clear();
+  for (Round& round : rounds_) {
+    const auto own = std::ranges::stable_partition(round.reads, [](const Read& read) { return read.until == Until::kApplied; });
+    answer({std::make_move_iterator(own.begin()), std::make_move_iterator(own.end())}, base::Error(Errc::kLeaderChanged), answers);
+    round.reads.erase(own.begin(), own.end());
+  }
+  drop_needless_rounds();
 }
 
 void ReadIndexer::fail_all(const base::Error& why, AnswerBatch& answers) {

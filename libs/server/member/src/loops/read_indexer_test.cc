@@ -120,11 +120,14 @@ TEST_CASE("read indexer: asked again after half a second, given up at the deadli
   f.step();
   CHECK(f.log == "a etcdserver: request timed out;");
   f.log.clear();
-  f.ask("b");
+  f.ask("b", server::ReadIndexer::Until::kConfirmed);
+  f.ask("c");
   f.step();
   f.indexer.leader_changed(f.answers);
-  f.answers.flush();
-  CHECK(f.log == "b etcdserver: leader changed;");
+  f.indexer.leader_found();
+  f.step();
+  f.confirm({0, f.rounds.back()});
+  CHECK(f.log == "b etcdserver: leader changed;c ok;");
 }
 
 TEST_CASE("read indexer: a confirmed read waits for a slow apply loop, but not for ever") {

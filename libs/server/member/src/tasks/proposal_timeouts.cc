@@ -1,18 +1,10 @@
 #include "proposal_timeouts.h"
 
 #include <algorithm>
-#include <chrono>
 
 #include <etcdpp/state/errc.h>
 
 namespace etcdpp::server {
-
-namespace {
-
-/// A leader that hands over passes on the proposals that have still reached it. They arrive within this time.
-constexpr base::Duration kLostPause = std::chrono::milliseconds(200);
-
-}  // namespace
 
 void ProposalTimeouts::end_proposals(std::vector<Waiter> waiters) {
   for (Waiter& waiter : waiters) {
@@ -38,15 +30,11 @@ base::Error ProposalTimeouts::timeout_error(base::Instant begin) const {
 
 void ProposalTimeouts::answer_lost_proposals() {
   overtaken_loss_ = ports_.member.leader_lost_at.load(std::memory_order_relaxed);
-  if (overtaken_loss_ == 0) return;
   answer_proposals_of_ended_leader();
-  ports_.tasks.run_later(kLostPause, [this, lost = base::Instant(base::Duration(overtaken_loss_))] {
-    end_proposals(ports_.waiters.take_proposed_until(lost));
-  });
 }
 
 void ProposalTimeouts::answer_proposals_of_ended_leader() {
-  if (ended_loss_ == overtaken_loss_)
+  if (ended_loss_ != 0 && ended_loss_ == overtaken_loss_)
     end_proposals(ports_.waiters.take_proposed_until(base::Instant(base::Duration(ended_loss_))));
 }
 

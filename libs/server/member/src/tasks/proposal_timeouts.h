@@ -14,7 +14,7 @@
 
 namespace etcdpp::server {
 
-/// Ends the proposals whose time is over, or that a lost leader has taken along, and tells each client the likely
+/// Ends the proposals whose time is over, or that a dead leader has taken along, and tells each client the likely
 /// reason.
 ///
 /// Threads: the task loop.
@@ -32,15 +32,14 @@ class ProposalTimeouts {
   explicit ProposalTimeouts(Ports ports) : ports_(std::move(ports)) {}
 
   void tick(base::Instant now) { end_proposals(ports_.waiters.take_expired(now)); }
-  /// Call this when an entry of a later term has been applied. Proposals that were sent to the last leader, and have
-  /// not been applied by now, will hardly ever be. Their clients need not wait for the whole time limit.
+  /// Call this when an entry of a later term has been applied.
   void answer_lost_proposals();
   /// The process of the leader that was lost at `lost_at` (MemberState::leader_lost_at) has ended.
   void leader_has_ended(std::int64_t lost_at);
 
  private:
   /// A leader whose process has ended passes nothing on. So its proposals are lost as soon as an entry of a later term
-  /// is applied.
+  /// is applied. A leader that was only paused or cut off may still pass them on.
   void answer_proposals_of_ended_leader();
   /// Tells these waiters that their proposals have timed out.
   void end_proposals(std::vector<Waiter> waiters);

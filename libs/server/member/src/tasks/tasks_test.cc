@@ -181,7 +181,7 @@ TEST_CASE_FIXTURE(TimeoutBench, "proposal timeouts: the error names the likely r
   CHECK(member.proposals_failed == 1);
 }
 
-TEST_CASE_FIXTURE(TimeoutBench, "proposal timeouts: a new term ends only what was sent to the lost leader") {
+TEST_CASE_FIXTURE(TimeoutBench, "proposal timeouts: a new term ends only what was sent to a leader that has died") {
   propose_for_client(1);
   pass(1ms);
   lose_leader();
@@ -190,13 +190,10 @@ TEST_CASE_FIXTURE(TimeoutBench, "proposal timeouts: a new term ends only what wa
   propose_for_client(2);
   timeouts.answer_lost_proposals();
   deliver();
-  CHECK(ended.empty());
-  SUBCASE("after a pause, because it may still pass them on") {
-    pass(1s);
-  }
-  SUBCASE("at once if its process has ended") {
-    timeouts.leader_has_ended(lost);
-  }
+  pass(1s);
+  deliver();
+  CHECK(ended.empty());  // a leader that lives may still pass it on
+  timeouts.leader_has_ended(lost);
   deliver();
   CHECK(ended == std::map<std::uint64_t, std::error_code>{{1, Errc::kTimeoutLeaderLost}});
 }

@@ -54,7 +54,7 @@ class ReadIndexer {
   /// Starts a round for the new reads, asks again if the leader does not answer, and ends the reads whose deadline has
   /// passed. Returns false if there was nothing to do.
   bool step(AnswerBatch& answers);
-  /// How often the leader has kept reads waiting, and how often a change of the leader has ended reads. As in etcd, the number of
+  /// How often the leader has kept reads waiting, and how often a change of the leader has interrupted reads. As in etcd, the number of
   /// reads does not matter. A long silence counts again every 7 s. Threads: any.
   std::uint64_t slow_rounds() const { return slow_.load(std::memory_order_relaxed); }
   std::uint64_t failed_rounds() const { return failed_.load(std::memory_order_relaxed); }
@@ -64,7 +64,7 @@ class ReadIndexer {
   void confirmed(const raft::ReadState& state, const std::atomic<std::uint64_t>& applied, AnswerBatch& answers);
   /// Everything up to `applied` is visible, so the reads that waited for it may run.
   void release(std::uint64_t applied, AnswerBatch& answers);
-  /// The leader has changed. The rounds that were sent to the old one fail, because nobody will answer them.
+  /// The leader has changed. Requests with Until::kConfirmed fail, and the others wait for the next leader.
   void leader_changed(AnswerBatch& answers);
   /// This member has got a leader. It is asked at once about the reads that wait.
   void leader_found();
