@@ -12,6 +12,16 @@
 
 namespace etcdpp::backend {
 
+namespace {
+
+/// The time of a commit below this size is that of its syncs.
+constexpr std::size_t kSmallCommitBytes = 256u << 10;
+/// Each such time that the syncs take lets the active buffer grow by its usual size.
+constexpr base::Duration kSyncTimePerBuffer = std::chrono::milliseconds(125);
+constexpr std::int64_t kMaxBufferGrowth = 16;
+
+}  // namespace
+
 Backend::Backend(const Options& options, std::shared_ptr<Database> database,
                  std::unique_ptr<Preallocation> preallocation, OpenedState opened)
     : options_(options),
@@ -81,7 +91,9 @@ bool Backend::freeze() {
 bool Backend::saturated() const {
   if (!full()) return false;
   std::lock_guard lock(mutex_);
-  return frozen_.size() >= kMaxFrozenBuffers && !given_up_;
+  const auto growth = static_cast<std::size_t>(std::clamp<std::int64_t>(sync_time_ / kSyncTimePerBuffer, 1, kMaxBufferGrowth));
+  const bool has_room = active_->records() < options_.batch_limit && active_->bytes() < growth * options_.batch_bytes;
+  return frozen_.size() >= kMaxFrozenBuffers && !given_up_ && !has_room;
 }
 
 BufferSet Backend::buffers() const {
@@ -144,6 +156,8 @@ void Backend::committed(const Commit& commit, bool with_buffer, std::uint64_t li
       written = std::move(frozen_.front().buffer);
       committed_sequence_ = frozen_.front().sequence;
       frozen_.pop_front();
+      const bool is_small = written->bytes() < kSmallCommitBytes && commit.deleted_rows == 0;
+      sync_time_ = is_small ? commit.duration : std::min(sync_time_, commit.duration);
     }
   }
   if (written) frozen_live_bytes_.fetch_sub(written->live_bytes(), std::memory_order_relaxed);

@@ -150,7 +150,7 @@ class Backend {
   /// The time when freeze_if_due() will have something to do. It is empty while the active buffer is empty.
   std::optional<base::Instant> freeze_due_at() const { return due_at_; }
   /// Two frozen buffers are waiting and the active one is full. Apply then accepts no more entries until a commit is
-  /// reported.
+  /// reported. If the syncs are slow, the active one may first grow to 16 times its size, which needs fewer of them.
   bool saturated() const;
 
   /// The current set, for the next View.
@@ -256,6 +256,7 @@ class Backend {
   std::uint64_t committed_sequence_ ETCDPP_GUARDED_BY(mutex_) = 0;
   std::vector<Request> requests_ ETCDPP_GUARDED_BY(mutex_);
   Commit last_commit_ ETCDPP_GUARDED_BY(mutex_);
+  base::Duration sync_time_ ETCDPP_GUARDED_BY(mutex_){};  // what a commit takes whatever its size
   std::vector<DefragmentDone> defragment_waiters_ ETCDPP_GUARDED_BY(mutex_);
   bool cancel_defragment_ ETCDPP_GUARDED_BY(mutex_) = false;
   bool shrink_ ETCDPP_GUARDED_BY(mutex_) = false;  // whether to start a defragmentation automatically
