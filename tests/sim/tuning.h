@@ -13,7 +13,7 @@
 
 namespace etcdpp::sim {
 
-inline constexpr server::AdmissionLimits kTinyAdmission{.min_window_bytes = 1, .max_window_bytes = 1'500, .reserve_bytes = 0, .max_queued_bytes = 16'000};
+inline constexpr server::AdmissionLimits kTinyAdmission{.max_window_bytes = 1'500, .reserve_bytes = 0, .max_queued_bytes = 16'000};
 
 /// The settings that a seed decides before a run begins.
 struct Tuning {

@@ -95,14 +95,12 @@ namespace {
 
 struct Grant final : ReceiveGrant {
   int granted_times = 0;
-  bool late = false;
   void on_granted() override { ++granted_times; }
-  bool is_late() const override { return late; }
 };
 
 }  // namespace
 
-TEST_CASE("net: queued requests hold back only their own connection, whose late calls then go last") {
+TEST_CASE("net: queued requests hold back only their own connection, whose calls keep their order") {
   ReceiveBudget budget(1000);
   ReceiveShare loader(budget, 600);
   ReceiveShare quiet(budget, 600);
@@ -110,18 +108,14 @@ TEST_CASE("net: queued requests hold back only their own connection, whose late 
   loader.add_queued(2000);
   CHECK(!loader.ask(older, 500));
   CHECK(!loader.ask(newer, 500));
-  CHECK(loader.max_waiting_bytes() < quiet.max_waiting_bytes());
   CHECK(quiet.ask(other, 500));
   quiet.release(other);
   CHECK(older.waiting());
-  SUBCASE("in time") { older.late = false; }
-  SUBCASE("late") { older.late = true; }
   loader.remove_queued(2000);
-  CHECK(older.granted() != older.late);
-  CHECK(newer.granted() == older.late);
+  CHECK(older.granted());
+  CHECK(newer.waiting());
   loader.release(older);
   loader.release(newer);
-  CHECK(loader.max_waiting_bytes() == 1500);
 }
 
 TEST_CASE("net: the receive budget is never exceeded, and nobody waits once there is room for all") {

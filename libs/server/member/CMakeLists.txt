@@ -13,7 +13,7 @@ etcdpp_add_library(member
     src/loops/contradiction.cc
     src/tasks/promise_keeper.cc src/loops/backlog.cc
     src/ports/read_scheduler.cc src/ports/reader_pool.cc
-    src/loops/admission.cc src/loops/write_queue.cc
+    src/loops/admission.cc src/loops/admission_window.cc src/loops/write_queue.cc
     src/snapshot/index_spill.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::proto etcdpp::wal etcdpp::bolt etcdpp::backend etcdpp::mvcc
     etcdpp::exchange etcdpp::lease etcdpp::query etcdpp::state etcdpp::datadir etcdpp::repair etcdpp::messages

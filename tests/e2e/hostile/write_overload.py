@@ -25,6 +25,8 @@ PUTS = 80  # of 1 MB, which is more than a follower's send buffer holds
 LARGE = b"x" * 40_000  # too large for the room beside the window
 # The follower keeps its leader while that is stopped, and its requests have 105 s.
 FLAGS = {"--election-timeout": "50000", "--heartbeat-interval": "100"}
+# It takes a forwarded write for lost after ten of its heartbeat intervals.
+FOLLOWER_FLAGS = FLAGS | {"--heartbeat-interval": "3000"}
 
 
 def admission(member, name):
@@ -114,7 +116,7 @@ def main():
         members.await_serving("m1", "m2")
         members.make_leader("m1")
         members.stop("m2")
-        members.serve("m2", flags=FLAGS)
+        members.serve("m2", flags=FOLLOWER_FLAGS)
         members.make_leader("m1")
         overload(members.all["m2"], members.all["m1"], cleanup)
 

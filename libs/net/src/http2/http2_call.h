@@ -140,7 +140,6 @@ class Http2Call final : public GrpcCall, private Timer, private ReceiveGrant {
   void on_unreferenced() override;
   void on_timer() override;
   void on_granted() override;
-  bool is_late() const override;
   /// From now on, the call may hold a message that arrives in parts.
   void on_receive_begun();
 

@@ -234,8 +234,6 @@ void Http2Call::on_granted() {
   if (attached_ && granted()) on_receive_begun();
 }
 
-bool Http2Call::is_late() const { return deadline_ && *deadline_ - thread_.io().now() < thread_.io().now() - started_at_; }
-
 void Http2Call::set_queued(bool queued) {
   // Flow control cannot hold back a message that fits into the initial window of its stream.
   if (queued && (done() || request_bytes_ <= session_->limits().stream_window)) return;

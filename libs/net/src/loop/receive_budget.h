@@ -25,8 +25,6 @@ class ReceiveGrant {
   virtual ~ReceiveGrant() = default;
   /// Called when the permission is granted after a wait.
   virtual void on_granted() = 0;
-  /// Whether the call has used up most of the time until its deadline.
-  virtual bool is_late() const { return false; }
 
  private:
   friend class ReceiveBudget;
@@ -48,8 +46,6 @@ class ReceiveBudget {
   friend class ReceiveShare;
   const std::size_t limit_;
   std::size_t used_ = 0;
-  std::size_t queued_ = 0;         // see ReceiveShare::add_queued()
-  bool backlogged_ = false;        // from the first queued request until nothing is queued and nobody waits
   ReceiveShare* first_ = nullptr;  // the shares that are waiting, in their order
   ReceiveShare* last_ = nullptr;
 };
@@ -93,25 +89,15 @@ class ReceiveShare {
     serve();
   }
 
-  /// A complete request of this size waits in a queue of the server. That delays further grants to this connection. When
-  /// the thread has queued as much as its budget, each connection may hold only one message.
-  void add_queued(std::size_t size) {
-    queued_ += size;
-    budget_.queued_ += size;
-    budget_.backlogged_ = true;
-  }
+  /// A complete request of this size waits in a queue of the server. That delays further grants to this connection.
+  void add_queued(std::size_t size) { queued_ += size; }
   void remove_queued(std::size_t size) {
     queued_ -= size;
-    budget_.queued_ -= size;
     serve();
   }
 
-  /// A call of this connection is refused if the waiting calls of the thread hold more than this. While the server itself
-  /// is the bottleneck, more may wait, and the connections that cause the backlog are refused first.
-  std::size_t max_waiting_bytes() const {
-    if (!budget_.backlogged_) return budget_.limit_ * 3 / 2;
-    return budget_.limit_ * (first_ == last_ ? 6 : 5);
-  }
+  /// A call that has to wait for its grant is refused if the waiting calls of the thread hold more than this.
+  std::size_t max_waiting_bytes() const { return 5 * budget_.limit_; }
 
   std::size_t used() const { return used_; }
   /// Whether to end a call whose message has stalled for `stalled_for`. That is so if another call waits for memory,
@@ -123,7 +109,7 @@ class ReceiveShare {
  private:
   bool fits(std::size_t size) const {
     const std::size_t held = queued_ + used_;
-    if (held != 0 && (held + size > limit_ || budget_.queued_ + size > budget_.limit_)) return false;
+    if (held != 0 && held + size > limit_) return false;
     return budget_.used_ == 0 || budget_.used_ + size <= budget_.limit_;
   }
   void take(ReceiveGrant& grant) {
@@ -142,8 +128,7 @@ class ReceiveShare {
     for (ReceiveShare* share = budget_.first_; share != nullptr;) {
       ReceiveShare* next = share->next_;
       const bool last = share == stop;
-      // In a long backlog, the oldest call is always about to time out. Serving it first would let no call succeed.
-      ReceiveGrant& grant = share->first_->is_late() ? *share->last_ : *share->first_;
+      ReceiveGrant& grant = *share->first_;
       if (share->fits(grant.size_)) {
         share->unlink(grant);
         share->take(grant);
@@ -156,7 +141,6 @@ class ReceiveShare {
       if (last) break;
       share = next;
     }
-    if (budget_.first_ == nullptr && budget_.queued_ == 0) budget_.backlogged_ = false;
   }
   void enter_turn() {
     if (in_turn_) return;

@@ -72,6 +72,7 @@ void Service::propose_then(net::CallRef call, const Caller& caller, RequestField
   const base::Instant begin = basics_.clock.now();
   WriteOptions options = caller.write_options();
   options.connection = call->connection_id();
+  options.started_at = call->started_at();
   options.deadline = call->deadline().value_or(base::Instant::max());
   // Only the message knows how to answer. It stays with the call until the entry is applied.
   const auto queued = cluster_.proposer().propose(

@@ -7,91 +7,88 @@
 
 namespace etcdpp::server {
 
-Admission::Admission(const AdmissionLimits& limits, base::Duration election_timeout)
-    : limits_(limits),
-      election_timeout_(election_timeout),
-      slot_length_(election_timeout / 4 / static_cast<int>(kSlots)),
-      unloaded_latency_(election_timeout) {}
-
-std::optional<Admission::Permit> Admission::try_admit(std::uint64_t connection, std::size_t bytes, base::Instant now) {
-  const std::uint64_t cost = bytes + kOverheadBytes;
-  if (queue_.empty() && window_used_ < window_bytes(now)) {
-    window_used_ += cost;
-    return Permit{.cost = cost, .admitted_at = now};
-  }
+std::optional<Admission::Permit> Admission::try_admit(const Write& write, base::Instant now) {
+  if (is_too_late(write, now)) return std::nullopt;
+  const std::uint64_t cost = write.bytes + kOverheadBytes;
+  if (queue_.empty() && window_used_ < window_bytes(now)) return take_room(cost, /*from_reserve=*/false, now);
   // The window empties in batches, one for each fsync. Waiting for the next would double a quiet client's latency.
-  if (cost > limits_.reserve_bytes / 8 || reserve_used_ >= limits_.reserve_bytes || queue_.has_items_of(connection))
+  if (cost > limits_.reserve_bytes / 8 || reserve_used_ >= limits_.reserve_bytes ||
+      queue_.has_items_of(write.connection))
     return std::nullopt;
-  reserve_used_ += cost;
-  return Permit{.cost = cost, .admitted_at = now, .from_reserve = true};
+  return take_room(cost, /*from_reserve=*/true, now);
 }
 
-Admission::Ticket Admission::enqueue(std::uint64_t connection, std::size_t bytes, base::Instant deadline,
-                                     base::Instant now) {
-  const std::uint64_t cost = bytes + kOverheadBytes;
-  return queue_.push(connection, cost, {.cost = cost, .arrived = now, .deadline = deadline});
+Admission::Ticket Admission::enqueue(const Write& write) {
+  const Ticket ticket = queue_.push(write.connection, write.bytes + kOverheadBytes, write);
+  connections_by_age_.emplace(std::pair(write.started_at, ticket), write.connection);
+  return ticket;
 }
 
-void Admission::release(const Permit& permit, bool applied, base::Instant now) {
-  std::uint64_t& used = permit.from_reserve ? reserve_used_ : window_used_;
-  ETCDPP_ASSERT(used >= permit.cost, "a permit was released twice");
-  used -= permit.cost;
-  // A write that has failed only shows that applying it would have taken at least this long.
-  if (!permit.from_reserve)
-    latency_ = std::max<base::Duration>(now - permit.admitted_at, applied ? latency_ - latency_ / 16 : latency_);
-  if (!applied) return;
-  // While other writes are open, a higher latency may come from them, and says nothing about the distance.
-  const base::Duration max_rise = in_flight_bytes() == 0 && queue_.empty() ? slot_length_ / 4 : base::Duration::zero();
-  unloaded_latency_ = std::min<base::Duration>(now - permit.admitted_at, unloaded_latency_ + max_rise);
-  advance_to(now);
-  applied_[slot_] += permit.cost;
-  applied_sum_ += permit.cost;
+void Admission::withdraw(Ticket ticket) {
+  if (const auto write = queue_.erase(ticket)) connections_by_age_.erase({write->started_at, ticket});
 }
 
 std::optional<Admission::Decision> Admission::next(base::Instant now) {
   if (queue_.empty()) return std::nullopt;
-  if (window_used_ < window_bytes(now)) {
-    const Ticket ticket = queue_.next();
-    if (is_too_late(queue_.at(ticket), now)) {
-      withdraw(ticket);
-      return Decision{.ticket = ticket, .verdict = Verdict::kTooLate};
-    }
-    const std::uint64_t cost = queue_.pop()->cost;
-    window_used_ += cost;
-    return Decision{.ticket = ticket, .verdict = Verdict::kAdmit, .permit = {.cost = cost, .admitted_at = now}};
+  if (window_used_ >= (window_.is_outdated(now) ? 1 : window_bytes(now))) {
+    if (queue_.cost() <= limits_.max_queued_bytes || queue_.size() == 1) return std::nullopt;
+    const Ticket ticket = queue_.newest_of_heaviest();
+    withdraw(ticket);
+    return Decision{.ticket = ticket, .verdict = Verdict::kRefuse};
   }
-  if (queue_.cost() <= limits_.max_queued_bytes || queue_.size() == 1) return std::nullopt;
-  const Ticket ticket = queue_.newest_of_heaviest();
-  withdraw(ticket);
-  return Decision{.ticket = ticket, .verdict = Verdict::kRefuse};
+  const bool by_age = owed_to_oldest_ > 0;
+  const Ticket ticket = by_age ? queue_.first_of(connections_by_age_.begin()->second) : queue_.next();
+  const Write write = queue_.at(ticket);
+  const bool too_late = is_too_late(write, now);
+  connections_by_age_.erase({write.started_at, ticket});
+  // Only a write that is served in its turn uses up the share of its connection.
+  static_cast<void>(by_age || too_late ? queue_.erase(ticket) : queue_.pop());
+  if (too_late) return Decision{.ticket = ticket, .verdict = Verdict::kTooLate};
+  const auto cost = static_cast<std::int64_t>(write.bytes + kOverheadBytes);
+  owed_to_oldest_ = queue_.empty() ? 0 : owed_to_oldest_ + (by_age ? -cost : 2 * cost);
+  const Permit permit = take_room(static_cast<std::uint64_t>(cost), /*from_reserve=*/false, now);
+  return Decision{.ticket = ticket, .verdict = Verdict::kAdmit, .permit = permit};
 }
 
 // In a long queue, the first write is always about to time out. If it were admitted, the cluster would work at full
 // speed, and no client would see a success. The latency may stem from an outage that is over, so a write is never
-// given up in the first quarter of its time, or with an election timeout left.
-bool Admission::is_too_late(const Waiting& write, base::Instant now) {
-  // If other writes can fill the window, a safety margin costs no throughput.
-  const bool backlog = queue_.cost() - write.cost >= window_bytes(now);
-  const base::Duration needed = backlog ? 2 * latency_ : latency_;
-  return write.deadline - now <= std::min<base::Duration>({needed, 3 * (now - write.arrived), election_timeout_});
+// given up in the first half of its time.
+bool Admission::is_too_late(const Write& write, base::Instant now) const {
+  return write.deadline - now <= std::min({2 * latency_, now - write.started_at, min_expiry_});
 }
 
-std::uint64_t Admission::window_bytes(base::Instant now) {
-  advance_to(now);
-  // A window that lasts for three round trips can still grow quickly.
-  const auto slots = static_cast<std::uint64_t>(
-      std::clamp<base::Duration::rep>(3 * unloaded_latency_ / slot_length_ + 1, kSlots / 2, kSlots));
-  const std::uint64_t wanted = std::max(applied_sum_, limits_.min_window_bytes) * slots / kSlots;
-  return std::clamp<std::uint64_t>(wanted, 1, limits_.max_window_bytes);
+Admission::Permit Admission::take_room(std::uint64_t cost, bool from_reserve, base::Instant now) {
+  const Permit permit{
+      .number = first_room_number_ + rooms_.size(), .cost = cost, .ahead = window_used_, .admitted_at = now};
+  rooms_.push_back({.cost = cost, .taken_at = now, .from_reserve = from_reserve});
+  (from_reserve ? reserve_used_ : window_used_) += cost;
+  return permit;
 }
 
-void Admission::advance_to(base::Instant now) {
-  for (std::size_t i = 0; i < kSlots && slot_ends_ <= now; ++i) {
-    slot_ = (slot_ + 1) % kSlots;
-    applied_sum_ -= std::exchange(applied_[slot_], 0);
-    slot_ends_ += slot_length_;
+void Admission::return_room(Room& room) {
+  (room.from_reserve ? reserve_used_ : window_used_) -= std::exchange(room.cost, 0);
+  for (; !rooms_.empty() && rooms_.front().cost == 0; ++first_room_number_) rooms_.pop_front();
+}
+
+void Admission::release(const Permit& permit, bool applied, base::Instant now) {
+  if (permit.number >= first_room_number_) {
+    Room& room = rooms_.at(permit.number - first_room_number_);
+    ETCDPP_ASSERT(room.cost == permit.cost, "a permit was released twice");
+    return_room(room);
   }
-  if (slot_ends_ <= now) slot_ends_ = now + slot_length_;
+  // A write that has failed only shows that applying it would have taken at least this long.
+  const base::Duration took = std::max(now - permit.admitted_at, base::Duration::zero());
+  latency_ = std::max(took, applied ? latency_ - latency_ / 16 : latency_);
+  if (applied) window_.on_applied(permit.cost, permit.ahead, took, now);
+}
+
+void Admission::expire(base::Instant now) {
+  const base::Duration expiry = std::max(min_expiry_, 2 * window_.horizon());
+  while (!rooms_.empty() && now - rooms_.front().taken_at >= expiry) return_room(rooms_.front());
+}
+
+std::uint64_t Admission::window_bytes(base::Instant now) const {
+  return std::min(window_.bytes(now), limits_.max_window_bytes);
 }
 
 }  // namespace etcdpp::server

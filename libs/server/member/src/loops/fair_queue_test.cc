@@ -19,7 +19,7 @@ TEST_CASE("fair queue: connections get equal shares of the cost, and each keeps 
   for (const char item : {'A', 'B', 'C'}) queue.push(1, 20, item);
   for (const char item : {'a', 'b', 'c', 'd'}) queue.push(2, 10, item);
   queue.push(1, 1, 'D');
-  CHECK(queue.at(queue.oldest()) == 'A');
+  CHECK(queue.at(queue.first_of(1)) == 'A');
   CHECK(queue.at(queue.newest_of_heaviest()) == 'D');
   CHECK(serve_all(queue) == "aAbcBdCD");
 }

@@ -19,10 +19,9 @@ constexpr std::uint64_t kMaxGap = 5000;
 // The limit for revocations with the feature gate PriorityRequest. It is higher, because revocations free resources.
 constexpr std::uint64_t kMaxGapOfRevocations = 10'000;
 
-/// The election timeout from which admission control takes its times. Operators often raise the real one to ride out slow
-/// disks, where a longer queue would only add latency. A larger window is needed for distant members, and for those they
-/// raise the heartbeat interval too.
-base::Duration timeout_for_admission(const Proposer::Limits& limits) {
+/// The time after which admission control takes a write for lost. Operators often raise the election timeout to ride out
+/// a stalled disk. For a cluster that is always slow, they raise the heartbeat interval too.
+base::Duration min_permit_expiry(const Proposer::Limits& limits) {
   return std::min(limits.election_timeout, std::max<base::Duration>(std::chrono::seconds(1), 10 * limits.tick));
 }
 }  // namespace
@@ -35,7 +34,7 @@ Proposer::Proposer(RaftLoop& raft, Waiters& waiters, RequestIdGenerator& ids, Me
       member_(member),
       clock_(clock),
       limits_(limits),
-      queue_(limits.admission, timeout_for_admission(limits),
+      queue_(limits.admission, min_permit_expiry(limits),
              {waiters, member, clock, [this](PendingProposal& proposal) { return submit(proposal); }, std::move(wake_core)}) {}
 
 std::shared_ptr<QueuedWrite> Proposer::propose(auth::Identity sender, RequestField field, std::string_view request, Done<ResponseMessage> done,

@@ -8,19 +8,23 @@
 
 namespace etcdpp::server {
 
-WriteQueue::WriteQueue(const AdmissionLimits& limits, base::Duration election_timeout, Ports ports)
-    : ports_(std::move(ports)), admission_(limits, election_timeout) {}
+WriteQueue::WriteQueue(const AdmissionLimits& limits, base::Duration min_expiry, Ports ports)
+    : ports_(std::move(ports)), admission_(limits, min_expiry) {}
 
 std::shared_ptr<QueuedWrite> WriteQueue::add(PendingProposal proposal, const WriteOptions& options) {
   const base::Instant now = proposal.waiter.proposed_at;
+  const Admission::Write write{.connection = options.connection,
+                               .bytes = proposal.payload.size(),
+                               .started_at = std::min(options.started_at, now),
+                               .deadline = std::min(options.deadline, proposal.waiter.deadline)};
   std::shared_ptr<QueuedWrite> handle;
   AnswerBatch answers;
   {
     const std::lock_guard lock(mutex_);
-    if (const auto permit = admission_.try_admit(options.connection, proposal.payload.size(), now)) {
+    if (const auto permit = admission_.try_admit(write, now)) {
       attach(*permit, proposal);
     } else {
-      handle = enqueue(std::exchange(proposal, {}), options);
+      handle = enqueue(std::exchange(proposal, {}), write, options.abandoned);
       dispatch(now, answers);
     }
   }
@@ -32,29 +36,19 @@ std::shared_ptr<QueuedWrite> WriteQueue::add(PendingProposal proposal, const Wri
   return handle;
 }
 
-std::shared_ptr<QueuedWrite> WriteQueue::enqueue(PendingProposal proposal, const WriteOptions& options) {
+std::shared_ptr<QueuedWrite> WriteQueue::enqueue(PendingProposal proposal, const Admission::Write& write,
+                                                 AbandonedFlag abandoned) {
   auto handle = std::make_shared<QueuedWrite>();
-  handle->abandoned = options.abandoned ? options.abandoned : std::make_shared<std::atomic<bool>>(false);
-  const base::Instant deadline = std::min(options.deadline, proposal.waiter.deadline);
-  const Admission::Ticket ticket =
-      admission_.enqueue(options.connection, proposal.payload.size(), deadline, proposal.waiter.proposed_at);
-  entries_.emplace(ticket, Entry{std::move(proposal), deadline, handle});
+  handle->abandoned = abandoned ? std::move(abandoned) : std::make_shared<std::atomic<bool>>(false);
+  entries_.emplace(admission_.enqueue(write), Entry{std::move(proposal), write.deadline, handle});
   ++totals_.delayed;
   return handle;
 }
 
 void WriteQueue::attach(const Admission::Permit& permit, PendingProposal& proposal) {
   Waiter& waiter = proposal.waiter;
-  if (waiter.kept_until <= permit.admitted_at) {
-    waiter.done = [this, permit, done = std::move(waiter.done)](base::Result<ResponseMessage> result) mutable {
-      on_answer(permit, result.has_value());
-      done(std::move(result));
-    };
-    return;
-  }
-  patient_permits_.emplace(proposal.id, PatientPermit{permit, waiter.deadline});
-  waiter.done = [this, id = proposal.id, done = std::move(waiter.done)](base::Result<ResponseMessage> result) mutable {
-    on_patient_answer(id, result.has_value());
+  waiter.done = [this, permit, done = std::move(waiter.done)](base::Result<ResponseMessage> result) mutable {
+    on_answer(permit, result.has_value());
     done(std::move(result));
   };
 }
@@ -69,18 +63,6 @@ void WriteQueue::on_answer(const Admission::Permit& permit, bool applied) {
     dispatch(now, answers);
   }
   deliver(answers);
-}
-
-void WriteQueue::on_patient_answer(std::uint64_t id, bool applied) {
-  Admission::Permit permit;
-  {
-    const std::lock_guard lock(mutex_);
-    const auto found = patient_permits_.find(id);
-    if (found == patient_permits_.end()) return;
-    permit = found->second.permit;
-    patient_permits_.erase(found);
-  }
-  on_answer(permit, applied);
 }
 
 void WriteQueue::dispatch(base::Instant now, AnswerBatch& answers) {
@@ -147,7 +129,6 @@ void WriteQueue::deliver(AnswerBatch& answers) const {
 }
 
 void WriteQueue::tick(base::Instant now) {
-  const base::Instant leader_lost{base::Duration(ports_.member.leader_lost_at.load(std::memory_order_relaxed))};
   AnswerBatch answers;
   {
     const std::lock_guard lock(mutex_);
@@ -157,12 +138,7 @@ void WriteQueue::tick(base::Instant now) {
       admission_.withdraw(current->first);
       drop(dequeue(current->first, /*admitted=*/false, now, answers), answers);
     }
-    for (auto it = patient_permits_.begin(); it != patient_permits_.end();) {
-      const auto current = it++;
-      if (current->second.deadline > now && current->second.permit.admitted_at > leader_lost) continue;
-      admission_.release(current->second.permit, /*applied=*/false, now);
-      patient_permits_.erase(current);
-    }
+    admission_.expire(now);
     dispatch(now, answers);
   }
   deliver(answers);

@@ -62,7 +62,7 @@ struct NarrowWriteQueue : base::Executor {
   std::map<std::uint64_t, std::error_code> outcomes;
   bool disk_full = false;
   WriteQueue queue{
-      AdmissionLimits{.min_window_bytes = 1, .max_window_bytes = 1, .reserve_bytes = 0}, std::chrono::seconds(1),
+      AdmissionLimits{.max_window_bytes = 1, .reserve_bytes = 0}, std::chrono::seconds(10),
       WriteQueue::Ports{waiters, member, clock, [this](PendingProposal& next) { return submit(next); }, [] {}}};
 };
 
@@ -94,19 +94,12 @@ TEST_CASE_FIXTURE(NarrowWriteQueue, "write queue: a write times out in the queue
   CHECK(queue.stats().in_flight_bytes == 0);
 }
 
-TEST_CASE_FIXTURE(NarrowWriteQueue, "write queue: a lost write with a patient sender does not block the window") {
-  pass(1);
+TEST_CASE_FIXTURE(NarrowWriteQueue, "write queue: a lost write blocks the window only until its permit expires") {
   write(1, {.patience = std::chrono::minutes(1)});
-  pass(3);
+  pass(9);
   write(2);
   CHECK(proposed == "1");
-  SUBCASE("at its time limit") {
-    pass(4);
-  }
-  SUBCASE("when the leader is lost") {
-    member.leader_lost_at = now().time_since_epoch().count();
-    pass(0);
-  }
+  pass(1);
   REQUIRE(proposed == "12");
   apply(1);
   apply(2);

@@ -1,20 +1,23 @@
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <map>
 #include <optional>
+#include <utility>
 
 #include <etcdpp/base/clock.h>
 
+#include <etcdpp/member/loops/admission_window.h>
 #include <etcdpp/member/loops/fair_queue.h>
 
 namespace etcdpp::server {
 
 /// The sizes that bound admission control. Only tests and the simulator change them.
 struct AdmissionLimits {
-  std::uint64_t min_window_bytes = 2U << 20;  ///< Halved if the members are close to each other.
-  std::uint64_t max_window_bytes = 16U << 20;
+  /// A follower's transport holds 64 MiB of forwarded writes.
+  std::uint64_t max_window_bytes = 48U << 20;
   /// Room beside the window for writes of up to an eighth of this size, from connections that have nothing queued.
   std::uint64_t reserve_bytes = 256U << 10;
   std::uint64_t max_queued_bytes = 256U << 20;
@@ -22,10 +25,10 @@ struct AdmissionLimits {
 
 /// Decides when the write of a client may enter raft (see docs/operations/overload.md).
 ///
-/// Inside raft, a write can be neither overtaken nor cancelled. So only a small window of writes is let in, and the
-/// others wait here, where connections take turns. The window is the cost that was applied in the last quarter of an
-/// election timeout, so it follows the slowest of disk, network and apply. If the members are close to each other,
-/// half of that keeps them busy, so the window is halved. A write of any size enters while any room is left.
+/// Inside raft, a write can be neither overtaken nor cancelled. So only a window of writes is let in (AdmissionWindow),
+/// and the others wait here. A write of any size enters while any room is left. Two thirds of the room go to the oldest
+/// writes, so nobody waits much longer than in arrival order. The rest goes to the connections in turn, so a quiet one
+/// hardly waits at all. The writes of one connection keep their order.
 ///
 /// Threads: one at a time; the class is pure. WriteQueue owns it, and keeps the writes themselves.
 class Admission {
@@ -35,11 +38,19 @@ class Admission {
 
   /// Identifies a queued write.
   using Ticket = std::uint64_t;
-  /// The room that an admitted write takes. Pass it to release() exactly once.
+  struct Write {
+    std::uint64_t connection = 0;
+    std::size_t bytes = 0;
+    base::Instant started_at{};
+    base::Instant deadline{};
+  };
+  /// The room that an admitted write takes. Pass it to release() exactly once. If that takes too long, the write was
+  /// probably lost, and its room returns earlier.
   struct Permit {
+    std::uint64_t number = 0;
     std::uint64_t cost = 0;
+    std::uint64_t ahead = 0;  ///< What the window held before it.
     base::Instant admitted_at{};
-    bool from_reserve = false;
   };
   enum class Verdict {
     kAdmit,
@@ -53,50 +64,51 @@ class Admission {
     Permit permit{};  ///< Only with kAdmit.
   };
 
-  Admission(const AdmissionLimits& limits, base::Duration election_timeout);
+  /// A permit lasts for at least `min_expiry`. A write with that much time left is never too late.
+  Admission(const AdmissionLimits& limits, base::Duration min_expiry) : limits_(limits), min_expiry_(min_expiry) {}
 
   /// The result is empty if the write has to wait. Then call enqueue().
-  std::optional<Permit> try_admit(std::uint64_t connection, std::size_t bytes, base::Instant now);
-  Ticket enqueue(std::uint64_t connection, std::size_t bytes, base::Instant deadline, base::Instant now);
+  std::optional<Permit> try_admit(const Write& write, base::Instant now);
+  Ticket enqueue(const Write& write);
   /// Removes a queued write that is no longer wanted.
-  void withdraw(Ticket ticket) { queue_.erase(ticket); }
+  void withdraw(Ticket ticket);
   /// An admitted write has been applied, or has failed.
   void release(const Permit& permit, bool applied, base::Instant now);
-  /// After enqueue() and release(), call this until the result is empty.
+  /// Returns the room of the permits that have expired.
+  void expire(base::Instant now);
+  /// After enqueue(), release() and expire(), call this until the result is empty.
   std::optional<Decision> next(base::Instant now);
 
-  std::uint64_t window_bytes(base::Instant now);
-  /// The cost of all permits that have not been released.
+  std::uint64_t window_bytes(base::Instant now) const;
+  /// The cost of all permits that have neither been released nor expired.
   std::uint64_t in_flight_bytes() const { return window_used_ + reserve_used_; }
   std::uint64_t queued_bytes() const { return queue_.cost(); }
 
  private:
-  static constexpr std::size_t kSlots = 8;
-
-  struct Waiting {
+  /// The room of a permit. Its cost is 0 once it has returned.
+  struct Room {
     std::uint64_t cost = 0;
-    base::Instant arrived{};
-    base::Instant deadline{};
+    base::Instant taken_at{};
+    bool from_reserve = false;
   };
 
-  bool is_too_late(const Waiting& write, base::Instant now);
-  /// Forgets what was applied before the last kSlots slots.
-  void advance_to(base::Instant now);
+  Permit take_room(std::uint64_t cost, bool from_reserve, base::Instant now);
+  void return_room(Room& room);
+  bool is_too_late(const Write& write, base::Instant now) const;
 
   const AdmissionLimits limits_;
-  const base::Duration election_timeout_;
-  const base::Duration slot_length_;
-  FairQueue<Waiting> queue_;
+  const base::Duration min_expiry_;
+  AdmissionWindow window_;
+  base::Duration latency_{};  // from admission to release; it rises at once and falls slowly
+
+  FairQueue<Write> queue_;
+  std::map<std::pair<base::Instant, Ticket>, std::uint64_t> connections_by_age_;  // one for each queued write
+  std::int64_t owed_to_oldest_ = 0;                                               // in bytes
+
+  std::deque<Room> rooms_;  // from the oldest permit that still has its room on
+  std::uint64_t first_room_number_ = 0;
   std::uint64_t window_used_ = 0;
   std::uint64_t reserve_used_ = 0;
-  base::Duration latency_{};         // from admission to release; it rises at once and falls slowly
-  base::Duration unloaded_latency_;  // the same without queueing; it falls at once and rises slowly
-
-  // A ring with the cost that was applied in each slot of time.
-  std::array<std::uint64_t, kSlots> applied_{};
-  std::uint64_t applied_sum_ = 0;
-  std::size_t slot_ = 0;
-  base::Instant slot_ends_{};
 };
 
 }  // namespace etcdpp::server

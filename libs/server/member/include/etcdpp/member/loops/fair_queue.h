@@ -77,10 +77,10 @@ class FairQueue {
     return erased;
   }
 
+  /// The first item of a connection that has items.
+  Ticket first_of(Connection connection) const { return *flows_.at(connection).tickets.begin(); }
   /// The item that pop() would serve, or 0.
   Ticket next() const { return empty() ? 0 : turns_.begin()->second; }
-  /// The item that has waited longest, or 0.
-  Ticket oldest() const { return empty() ? 0 : entries_.begin()->first; }
   /// The newest item of the connection with the highest waiting cost, or 0. Erase it when the queue is too long.
   Ticket newest_of_heaviest() const { return empty() ? 0 : *flows_.at(by_cost_.rbegin()->second).tickets.rbegin(); }
   /// The item must be in the queue.

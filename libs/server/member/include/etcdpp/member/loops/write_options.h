@@ -17,6 +17,8 @@ using AbandonedFlag = std::shared_ptr<std::atomic<bool>>;
 struct WriteOptions {
   /// See net::GrpcCall::connection_id().
   std::uint64_t connection = 0;
+  /// When the request began to arrive, if that was before the proposal. Flow control may have held it back.
+  base::Instant started_at = base::Instant::max();
   /// When the client stops waiting. The member's request timeout applies too.
   base::Instant deadline = base::Instant::max();
   /// A proposal may be applied after its time limit, or after its leader was given up. A sender that must hear of that

@@ -30,9 +30,10 @@ struct PendingProposal {
 
 /// Keeps the writes that wait for admission, and carries out what Admission decides. The Proposer owns it.
 ///
-/// A write holds its room in the window until its sender is answered, even if its client has gone, because it still is
-/// in raft. Every write is answered exactly once: by apply, with kContextCanceled if it was abandoned in the queue,
-/// with kTooManyRequests if the queue is full, with kStopped, or with the usual error at its deadline.
+/// A write holds its room in the window until its sender is answered or its permit expires, even if its client has
+/// gone, because it still is in raft. Every write is answered exactly once: by apply, with kContextCanceled if it was
+/// abandoned in the queue, with kTooManyRequests if the queue is full, with kStopped, or with the usual error at its
+/// deadline.
 ///
 /// Threads: any. The writes of one connection must come from one thread, and reach raft in that order. Limits: see
 /// AdmissionLimits. Ownership: no answer may be delivered after this object is destroyed.
@@ -59,7 +60,8 @@ class WriteQueue {
     base::Duration waited{};
   };
 
-  WriteQueue(const AdmissionLimits& limits, base::Duration election_timeout, Ports ports);
+  /// The first two arguments are those of Admission.
+  WriteQueue(const AdmissionLimits& limits, base::Duration min_expiry, Ports ports);
 
   /// The write has arrived at its Waiter::proposed_at. The result is null unless it has to wait. If it is admitted at
   /// once and Ports::submit fails, it is answered during this call.
@@ -76,20 +78,15 @@ class WriteQueue {
     base::Instant deadline{};  // the earlier one of the client and the member
     std::shared_ptr<QueuedWrite> handle;
   };
-  /// The permit of a write with WriteOptions::patience. If the proposal is lost, the permit returns before the answer.
-  struct PatientPermit {
-    Admission::Permit permit;
-    base::Instant deadline{};
-  };
 
   void on_answer(const Admission::Permit& permit, bool applied);
-  void on_patient_answer(std::uint64_t id, bool applied);
   /// Call this without the mutex.
   void deliver(AnswerBatch& answers) const;
 
   /// Makes the answer to this proposal release the permit.
   void attach(const Admission::Permit& permit, PendingProposal& proposal) ETCDPP_WITH_LOCK(mutex_);
-  std::shared_ptr<QueuedWrite> enqueue(PendingProposal proposal, const WriteOptions& options) ETCDPP_WITH_LOCK(mutex_);
+  std::shared_ptr<QueuedWrite> enqueue(PendingProposal proposal, const Admission::Write& write, AbandonedFlag abandoned)
+      ETCDPP_WITH_LOCK(mutex_);
   /// Carries out all decisions that are due.
   void dispatch(base::Instant now, AnswerBatch& answers) ETCDPP_WITH_LOCK(mutex_);
   /// Removes an entry, and tells its sender.
@@ -100,9 +97,8 @@ class WriteQueue {
 
   const Ports ports_;
   mutable std::mutex mutex_;
-  mutable Admission admission_ ETCDPP_GUARDED_BY(mutex_);
+  Admission admission_ ETCDPP_GUARDED_BY(mutex_);
   std::map<Admission::Ticket, Entry> entries_ ETCDPP_GUARDED_BY(mutex_);
-  std::map<std::uint64_t, PatientPermit> patient_permits_ ETCDPP_GUARDED_BY(mutex_);  // by request id
   Stats totals_ ETCDPP_GUARDED_BY(mutex_);
   bool stopped_ ETCDPP_GUARDED_BY(mutex_) = false;
 };
