@@ -25,6 +25,8 @@ set_tests_properties(sim_large sim_cluster_large PROPERTIES LABELS sim TIMEOUT 6
 add_test(NAME sim_overload COMMAND etcdpp_sim --overload --seeds 30 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 add_test(NAME sim_cluster_overload COMMAND etcdpp_sim --overload --cluster --seeds 10 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 set_tests_properties(sim_overload sim_cluster_overload PROPERTIES LABELS sim TIMEOUT 600)
+add_test(NAME sim_slow_syncs COMMAND etcdpp_sim --slow-syncs --seeds 20 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
+set_tests_properties(sim_slow_syncs PROPERTIES LABELS sim TIMEOUT 600)
 add_test(NAME sim_users COMMAND etcdpp_sim --users --seeds 30 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 add_test(NAME sim_cluster_users COMMAND etcdpp_sim --users --cluster --seeds 10 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 set_tests_properties(sim_users sim_cluster_users PROPERTIES LABELS sim TIMEOUT 600)

@@ -6,6 +6,7 @@
 #include <bit>
 #include <functional>
 #include <numeric>
+#include <ranges>
 
 #include "checkers/checkers.h"
 #include "member_settings.h"
@@ -22,6 +23,8 @@ using std::chrono::seconds;
 /// A member that has not failed must answer a request that it gets after this time.
 constexpr seconds kServiceReturns{20};
 constexpr seconds kRepairsEnd{40};
+/// On slow disks, an election and a write may take so many syncs longer. A vote takes three.
+constexpr int kSyncsUntilService = 30;
 constexpr Weather kStormyWeather{.latency = milliseconds(5), .doublings = 8, .lost = 200, .repeated = 50, .ordered = false};
 
 }  // namespace
@@ -51,6 +54,8 @@ Cluster::Cluster(const Options& options)
   tuning_.member.large = options.large;
   tuning_.member.overload = options.overload;
   if (options.overload) tuning_.request_interval /= 4;
+  // With tiny segments, each write would need the syncs of a new one.
+  if (options.slow_syncs) tuning_.member.segment_size = 1'000'000;
   tuning_.machines = std::min(tuning_.machines, options.reduction.machines);
   tuning_.requests = world_.requests_left = std::min(tuning_.requests, options.reduction.requests);
   world_.history.most_drift_ppm = tuning_.most_drift_ppm;
@@ -58,6 +63,7 @@ Cluster::Cluster(const Options& options)
   world_.network.set_weather(tuning_.weather);
   for (std::size_t i = 1; i <= tuning_.machines; ++i) initial_cluster_ += fmt::format("{}m{}=http://m{}:2380", i == 1 ? "" : ",", i, i);
   for (std::size_t i = 0; i < tuning_.machines; ++i) build({});
+  if (options.slow_syncs) slow_down_syncs();
   for (const Fault& fault : faults_)
     if (fault.kind == Fault::Kind::kDamage) each(fault.machines, [](Machine& machine) { machine.repairs().expect_damage(); });
 }
@@ -73,6 +79,13 @@ Reduction Cluster::everything() const {
 void Cluster::build(std::optional<server::Joining> joining) {
   const Machine::Setup setup{machines_.size(), initial_cluster_, joining, options_.directory, random_.next()};
   machines_.push_back(std::make_unique<Machine>(world_, tuning_, setup));
+}
+
+void Cluster::slow_down_syncs() {
+  slowest_sync_ = milliseconds(1 + random_.below(1000));
+  const bool all_equal = random_.one_in(2);
+  for (const auto& machine : machines_)
+    machine->set_sync_time(all_equal || random_.one_in(2) ? slowest_sync_ : slowest_sync_ * static_cast<int>(random_.below(4)) / 4);
 }
 
 template <typename Done>
@@ -252,9 +265,25 @@ std::string Cluster::silent(MachineSet machines, base::Instant since) {
 
 void Cluster::demand_service(MachineSet machines) {
   const base::Instant healed = world_.agenda.now();
-  const seconds patience = options_.different_settings ? kServiceReturns * (kLongestElection / seconds(1)) : kServiceReturns;
+  const seconds patience = (options_.different_settings ? kServiceReturns * (kLongestElection / seconds(1)) : kServiceReturns) +
+                           std::chrono::duration_cast<seconds>(kSyncsUntilService * slowest_sync_);
   if (pass(patience, [&] { return silent(machines, healed).empty(); }) || !world_.violations.empty()) return;
   world_.violate(fmt::format("{} s after the last fault that concerned them, these members still serve nobody:{}", patience.count(), silent(machines, healed)));
+}
+
+void Cluster::demand_failover() {
+  const base::Instant ended = world_.agenda.now();
+  // Among fewer than three voters, the old leader is needed again.
+  const base::Duration bound = kServiceReturns + kSyncsUntilService * slowest_sync_;
+  const base::Duration down = std::popcount(operator_.voters()) < 3 ? milliseconds(100) : bound;
+  machines_[leader()]->go_down(random_.one_in(2) ? Machine::End::kKilled : Machine::End::kPowerLost, down);
+  const auto is_committed = [&](const Write& write) { return write.asked_at > ended && write.answered != 0 && !write.error; };
+  const auto has_committed = [&] { return std::ranges::any_of(world_.history.writes | std::views::reverse | std::views::take(50), is_committed); };
+  if (!pass(bound, has_committed) && world_.violations.empty())
+    return world_.violate(fmt::format("with syncs of {} ms, no write is committed {} s after the end of the leader", slowest_sync_ / milliseconds(1), bound / seconds(1)));
+  for (const auto& machine : machines_) machine->set_sync_time({});
+  static_cast<void>(pass(ended + down - world_.agenda.now(), [] { return false; }));
+  demand_service(operator_.members());
 }
 
 bool Cluster::await_repairs() {
@@ -292,6 +321,7 @@ void Cluster::settle() {
   world_.trace.line("the faults are over");
   // … then everybody does…
   demand_service(operator_.members());
+  if (options_.slow_syncs && world_.violations.empty()) demand_failover();
   if (!world_.violations.empty()) return;
   // … everybody is answered…
   world_.requests_left = 0;

@@ -46,6 +46,8 @@ class Cluster {
     bool large = false;
     /// See Tuning::overload.
     bool overload = false;
+    /// The syncs of the WAL and the promises take up to an election timeout, at some members or at all.
+    bool slow_syncs = false;
   };
   explicit Cluster(const Options& options);
   ~Cluster();
@@ -69,6 +71,9 @@ class Cluster {
   /// The names of those that have not answered any request since then that needed a majority.
   std::string silent(MachineSet machines, base::Instant since);
   void demand_service(MachineSet machines);
+  void slow_down_syncs();
+  /// Ends the leader while the disks are slow, and demands another one that commits a client's write.
+  void demand_failover();
   /// What keeps the cluster from being at rest. Empty if nothing does.
   std::string unsettled();
   /// Returns false if the damaged members do not all come back.
@@ -85,6 +90,7 @@ class Cluster {
   std::vector<std::unique_ptr<Machine>> machines_;
   Operator operator_;
   std::vector<Fault> faults_;
+  base::Duration slowest_sync_{};
 };
 
 }  // namespace etcdpp::sim

@@ -131,6 +131,7 @@ Disk::~Disk() {
 }
 
 std::optional<std::errc> Disk::on_call(Call call, const std::string& path) {
+  if (call == Call::kSyncData || call == Call::kSyncAll || call == Call::kSyncDirectory) before_sync();
   if (ended_) return std::errc::io_error;
   if (fails_reads_ && call == Call::kRead) {
     failed_ = true;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -53,6 +54,8 @@ class Disk final : public base::Env {
   bool fails_reads() const { return fails_reads_; }
   /// There is no space for allocations, directories and new files, also after a restart.
   void set_full(bool full) { full_ = full; }
+  /// Runs before each sync.
+  std::function<void()> before_sync = [] {};
   /// Nothing more will fail, unless it has already.
   void cancel_faults() { power_off_at_ = fail_at_ = log_syncs_left_ = UINT64_MAX; }
   void lose_power_now() { off_ = true; }

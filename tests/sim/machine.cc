@@ -62,10 +62,15 @@ Machine::Machine(World& world, const ClusterTuning& tuning, const Setup& setup)
   config_.unsafe_no_fsync = tuning.member.bug == Bug::kUnsyncedLog;
   if (tuning.member.bug == Bug::kUnsyncedDatabase) disk_.ignore_database_syncs();
   if (tuning.member.bug == Bug::kUnsyncedNames) disk_.ignore_name_syncs();
+  disk_.before_sync = [this] {
+    if (log_step_) log_step_->yield();
+  };
   world_.machines.push_back(this);
 }
 
 Machine::~Machine() {
+  dying_ = true;
+  finish_log_step();
   clients_.disconnect();
   watchers_.disconnect();
   snapshots_.disconnect();
@@ -176,6 +181,7 @@ void Machine::end(End how) {
   world_.trace.about(name_);
   world_.trace.line(how == End::kStopped ? "stops" : how == End::kKilled ? "is killed" : "loses its power");
   world_.ledger.record_end(member_->raft_loop().raft());
+  if (how == End::kStopped) finish_log_step();
   if (how == End::kStopped && paused_ == 0) {
     member_->stop();
     member_->close();
@@ -189,6 +195,9 @@ void Machine::end(End how) {
   watchers_.disconnect();
   if (how == End::kPowerLost) disk_.lose_power_now();
   if (how == End::kKilled) disk_.end_process();
+  dying_ = true;
+  finish_log_step();
+  dying_ = false;
   snapshots_.disconnect();
   executor_.drop();
   member_.reset();
@@ -246,7 +255,7 @@ void Machine::receive(raft::Message message) {
 }
 
 void Machine::send(std::vector<raft::Message> messages) {
-  if (disk_.is_off() || repairs_.rolled_back()) return;
+  if (disk_.is_off() || dying_ || repairs_.rolled_back()) return;
   for (const raft::Message& message : messages) world_.ledger.record(message);
   const auto snapshots = std::ranges::stable_partition(messages, [](const raft::Message& message) { return message.type != raft::MessageType::kSnap; });
   for (raft::Message& message : snapshots) snapshots_.send(std::move(message));
@@ -324,14 +333,35 @@ base::Duration Machine::delay(Loop loop) {
 void Machine::rouse() {
   if (!member_) return;
   for (std::size_t i = 0; i < kLoops; ++i) {
-    if (due_[i] || held_[i] > 0) continue;
-    due_[i] = true;
-    world_.agenda.after(delay(static_cast<Loop>(i)), [this, i, life = life_] {
-      if (life != life_) return;
-      due_[i] = false;
-      if (held_[i] == 0) run(static_cast<Loop>(i));
-    });
+    if (!due_[i] && held_[i] == 0) run_after(delay(static_cast<Loop>(i)), static_cast<Loop>(i));
   }
+}
+
+void Machine::run_after(base::Duration time, Loop loop) {
+  due_[index(loop)] = true;
+  world_.agenda.after(time, [this, loop, life = life_] {
+    if (life != life_) return;
+    due_[index(loop)] = false;
+    if (held_[index(loop)] == 0) run(loop);
+  });
+}
+
+base::Result<bool> Machine::step_log_slowly() {
+  if (!log_step_) log_step_.emplace([this] { log_stepped_ = member_->wal_loop().step(); });
+  if (log_step_->resume()) {
+    log_step_.reset();
+    return log_stepped_;
+  }
+  run_after(sync_time_, Loop::kLog);
+  return true;
+}
+
+void Machine::finish_log_step() {
+  if (!log_step_) return;
+  while (!log_step_->resume()) {
+  }
+  log_step_.reset();
+  if (!log_stepped_ && !dying_) member_->failure().report("write-ahead log failed", log_stepped_.error());
 }
 
 void Machine::run(Loop loop) {
@@ -357,7 +387,11 @@ bool Machine::step(Loop loop) {
       if (under_floor && !repairs_.rolled_back()) world_.ledger.observe(member_->raft_loop().raft());
       return true;
     }
-    case Loop::kLog: return done("write-ahead log failed", member_->wal_loop().step());
+    case Loop::kLog: {
+      const bool slowly = log_step_ || (sync_time_ != base::Duration::zero() && !member_->wal_loop().idle());
+      if (!slowly && sync_time_ != base::Duration::zero()) return false;
+      return done("write-ahead log failed", slowly ? step_log_slowly() : member_->wal_loop().step());
+    }
     case Loop::kApply: return member_->step_apply();
     case Loop::kTasks: return member_->step_tasks();
     case Loop::kCommits: return done("database commit failed", member_->committer().step());

@@ -14,6 +14,7 @@
 #include <etcdpp/member/member.h>
 
 #include "clients.h"
+#include "coroutine.h"
 #include "disk.h"
 #include "durable_log.h"
 #include "executor.h"
@@ -66,6 +67,8 @@ class Machine final : private server::Peers {
   /// The loop runs much more rarely, until it is `quick` as often.
   void slow(Loop loop) { ++slow_[index(loop)]; }
   void quick(Loop loop) { --slow_[index(loop)]; }
+  /// Each sync of the WAL loop takes this long, while the other loops go on.
+  void set_sync_time(base::Duration time) { sync_time_ = time; }
   /// The whole process stands still, until it is resumed as often.
   void pause();
   void resume();
@@ -123,6 +126,10 @@ class Machine final : private server::Peers {
   void come_up();
   void run(Loop loop);
   bool step(Loop loop);
+  /// Steps the WAL loop up to its next sync, and lets it go on after the time of a sync.
+  base::Result<bool> step_log_slowly();
+  void finish_log_step();
+  void run_after(base::Duration time, Loop loop);
   base::Duration delay(Loop loop);
   /// Ends the process if it has failed.
   bool check_alive();
@@ -147,6 +154,11 @@ class Machine final : private server::Peers {
   ProcessEnds process_ends_{world_, number_};
   Repairs repairs_;
   std::unique_ptr<server::Member> member_;
+
+  base::Duration sync_time_{};
+  std::optional<Coroutine> log_step_;  // while it waits for a sync
+  base::Result<bool> log_stepped_ = false;
+  bool dying_ = false;
 
   std::uint64_t life_ = 0;
   int down_ = 0;

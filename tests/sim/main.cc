@@ -28,6 +28,7 @@ constexpr std::string_view kUsage =
     "  --different-settings  the same, but each member has settings of its own, and gets others at each start\n"
     "  --large           the members compact and catch up as with a large database\n"
     "  --overload        the admission window is tiny, and some clients give up while they wait\n"
+    "  --slow-syncs      clusters whose syncs take up to an election timeout\n"
     "  --users           the clients also change users and roles, and write as several users\n"
     "  --damage          with one member: its log is damaged before some starts, and values contain copies of it\n"
     "  --repairs         clusters of three and five members whose files are damaged, and who repair themselves\n"
@@ -55,6 +56,7 @@ struct Arguments {
   bool users = false;
   bool large = false;
   bool overload = false;
+  bool slow_syncs = false;
   bool damage = false;
   bool repairs = false;
   bool combined = false;
@@ -85,6 +87,10 @@ Arguments parse(int argc, char** argv) {
     }
     if (name == "--users" || name == "--damage") {
       (name == "--users" ? arguments.users : arguments.damage) = true;
+      continue;
+    }
+    if (name == "--slow-syncs") {
+      arguments.slow_syncs = arguments.cluster = true;
       continue;
     }
     if (name == "--overload") {
@@ -156,7 +162,8 @@ sim::Outcome run(const Arguments& arguments, std::uint64_t seed, const std::stri
   if (arguments.combined) return sim::run_combined_faults(seed, directory, arguments.one, arguments.bug);
   if (!arguments.cluster) return sim::Simulation({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug, .users = arguments.users, .damage = arguments.damage, .large = arguments.large, .overload = arguments.overload}).run();
   return sim::Cluster({.seed = seed, .directory = directory, .print = arguments.one, .bug = arguments.bug, .reduction = arguments.reduction,
-                       .different_settings = arguments.different_settings, .users = arguments.users, .only = arguments.only, .repairs = arguments.repairs, .large = arguments.large, .overload = arguments.overload}).run();
+                       .different_settings = arguments.different_settings, .users = arguments.users, .only = arguments.only, .repairs = arguments.repairs, .large = arguments.large, .overload = arguments.overload,
+                       .slow_syncs = arguments.slow_syncs}).run();
 }
 
 sim::Reduction smaller(const Arguments& arguments, std::uint64_t seed, const std::string& directory) {
@@ -182,6 +189,7 @@ void print_violations(const Arguments& arguments, std::uint64_t seed, const sim:
   if (arguments.users) flags += " --users";
   if (arguments.large) flags += " --large";
   if (arguments.overload) flags += " --overload";
+  if (arguments.slow_syncs) flags += " --slow-syncs";
   if (!arguments.bug_name.empty()) flags += " --bug " + arguments.bug_name;
   std::printf("  see it again: etcdpp_sim%s\n", flags.c_str());
   std::fflush(stdout);
