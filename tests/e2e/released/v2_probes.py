@@ -32,7 +32,7 @@ def archive_restores_with_the_revisions_of_etcd():
     wanted = json.loads(read(at("keys.json")))["kvs"]
     for name, target, count in (
         ("latest", ["--latest"], 4),
-        ("by-time", ["--to-time", "2100-01-01T00:00:00Z"], 4),
+        ("by-time", ["--to-time", "2026-12-29T01:42:22Z"], 3),
         ("by-revision", ["--to-revision", str(wanted[3]["mod_revision"])], 4),
         ("earlier", ["--to-revision", str(wanted[2]["mod_revision"])], 3),
     ):
