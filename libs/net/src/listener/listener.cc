@@ -182,7 +182,8 @@ class Acceptor final : public FdHandler, private Timer {
 
   void hand_out(int fd, const sockaddr_storage& address) {
     core_->connection_opened();
-    if (address.ss_family != AF_UNIX) set_tcp_options(fd, core_->limits.write_timeout);
+    // After a short partition, TCP needs some seconds to retransmit. Giving up meanwhile would lose what was written since.
+    if (address.ss_family != AF_UNIX) set_tcp_options(fd, std::max(core_->limits.write_timeout, Limits{}.write_timeout));
     IoThread& target = core_->threads.next();
     auto adopt = [core = core_, fd, peer = name_of(address), &target]() mutable {
       if (core->security.tls) return core->handshakes[target.index()]->accept(core, plain_stream(fd), std::move(peer));

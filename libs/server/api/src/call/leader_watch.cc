@@ -21,7 +21,7 @@ class LeaderLooks final : public net::Timer {
  private:
   void look_again() { call_.arm(*this, call_.executor().now() + interval_); }
   void on_timer() override {
-    looks_without_ = member_.has_leader() ? 0 : looks_without_ + 1;
+    looks_without_ = member_.expects_leader(call_.executor().now()) ? 0 : looks_without_ + 1;
     if (looks_without_ < kLooks) return look_again();
     auto on_ended = std::move(on_ended_);
     call_.abort(status_of(base::Error(Errc::kNoLeader)));  // may destroy this object

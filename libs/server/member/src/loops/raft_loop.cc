@@ -27,6 +27,13 @@ std::string way_to_replace(const ApplyLoop& apply, const MemberState& member) {
                      command_for_voters(apply.facts()->membership, self).word("member").word("replace").word(base::hex(self)).text());
 }
 
+/// Without a leader, the WAL writes only terms and votes. While it does, an election goes on, and the other voters may need as long
+/// again. A disk that takes six election timeouts hangs.
+void expect_leader_after_vote(MemberState& member, base::Instant now, base::Duration writing, base::Duration election_timeout) {
+  if (writing == base::Duration::zero() || writing > 6 * election_timeout) return;
+  member.succession_until = std::max<std::int64_t>(member.succession_until, (now + writing).time_since_epoch().count());
+}
+
 }  // namespace
 
 RaftLoop::RaftLoop(raft::RawNode raw, std::unique_ptr<raft::MemoryStorage> storage, std::size_t inbox_bytes, Ports ports)
@@ -46,6 +53,7 @@ void RaftLoop::tick() {
     if (node_.raw().soft_state().lead != raft::kNone) node_.raw().hold_back(ports_.member.diverged);
     settle_moves(now);
     measure_quorum_wait(now);
+    if (!ports_.member.has_leader()) expect_leader_after_vote(ports_.member, now, wal_->pending_write(), ports_.election_timeout);
     if (ports_.member.disk.load().files_deleted && node_.raw().soft_state().role == raft::Role::kFollower) node_.raw().forget_leader();
     propose_unsent();
     if (node_.raw().soft_state().role != raft::Role::kLeader) return;
