@@ -6,6 +6,7 @@
 #include <etcdpp/backend/backend.h>
 #include <etcdpp/base/failpoint.h>
 #include <etcdpp/base/slow_disk.h>
+#include <etcdpp/base/storage_fault.h>
 
 #include "commit_room.h"
 #include "defragmentation.h"
@@ -22,6 +23,9 @@ namespace {
 constexpr base::Duration kRetryPause = std::chrono::seconds(1);
 // How often the loop checks whether the last reader of a replaced file has finished.
 constexpr base::Duration kRetiredPause = std::chrono::milliseconds(100);
+// Deletions that have met corruption wait for this long, plus a multiple of the time that the attempt took.
+constexpr base::Duration kCorruptionPause = std::chrono::seconds(5);
+constexpr int kCorruptionPausePerWork = 100;
 // A commit shows headway after each so many rows. Its sync cannot show any, so it gets the time of a slow disk.
 constexpr std::size_t kHeadwayRows = 1'024;
 
@@ -80,11 +84,20 @@ base::Result<bool> CommitLoop::commit_step() {
 
   const std::shared_ptr<const WriteBuffer> buffer = backend_.next_frozen();
   const bool pending = deletions_ && deletions_->pending(backend_.committed_index());
+  if (!pending && deletions_postponed_) {
+    // A later compaction has taken over, and may get further.
+    deletions_postponed_ = shrink_after_deletions_ = false;
+    deletions_at_.reset();
+  }
   if (deletions_ && !pending && std::exchange(shrink_after_deletions_, false) && backend_.worth_shrinking()) backend_.shrink();
   const bool deletions = pending && !deletions_at_;
   if (!buffer && !deletions) return false;
 
   auto outcome = write(buffer.get(), deletions);
+  if (!outcome && outcome.error().code == Errc::kTooManyReaders) {
+    retry_at_ = now + kRetryPause;
+    return true;
+  }
   if (!outcome && outcome.error().code == Errc::kNoSpace && copy_) {
     // The disk is full. A running defragmentation gives up its copy first.
     end_copy(outcome.error());
@@ -115,6 +128,23 @@ base::Result<bool> CommitLoop::commit_step() {
 }
 
 base::Result<Commit> CommitLoop::write(const WriteBuffer* buffer, bool with_deletions) {
+  if (!with_deletions || deletions_at_) return write_transaction(buffer, false);
+  const base::Instant begun = clock_.now();
+  auto outcome = write_transaction(buffer, true);
+  // An error of the system may be that of a sync, which is never repeated.
+  const bool corrupt = !outcome && !base::is_system_error(outcome.error()) && base::is_corrupt_or_unreadable(outcome.error());
+  if (!corrupt || !listener_.on_corruption) return outcome;
+  if (!std::exchange(deletions_postponed_, true))
+    backend_.options().logger->error("the compaction waits until this member is repaired, so its database grows", {{"error", outcome.error().message()}});
+  deletions_at_ = clock_.now() + kCorruptionPause + kCorruptionPausePerWork * (clock_.now() - begun);
+  deletions_->deletions_postponed();
+  listener_.on_corruption(outcome.error());
+  if (buffer || out_of_space_) return write_transaction(buffer, false);
+  const Commit last = backend_.last_commit();
+  return Commit{.consistent_index = last.consistent_index, .term = last.term};
+}
+
+base::Result<Commit> CommitLoop::write_transaction(const WriteBuffer* buffer, bool with_deletions) {
   const base::Instant begun = clock_.now();
   const std::shared_ptr<const Database> database = backend_.database();
   const std::uint64_t growth = buffer ? room_for_commit(buffer->bytes()) : kDeletionSlack;
@@ -139,7 +169,7 @@ base::Result<Commit> CommitLoop::write(const WriteBuffer* buffer, bool with_dele
     // The time for the deletions begins now. It does not include the time for a large buffer.
     const Options& options = backend_.options();
     ETCDPP_ASSIGN(const ReadTransaction committed, database->begin_read());
-    DeletionSlice slice(transaction, committed, clock_, options.deletion_rows, clock_.now() + options.deletion_time);
+    DeletionSlice slice(transaction, committed, clock_, options.deletion_rows, clock_.now() + options.deletion_time, listener_.on_corruption != nullptr);
     ETCDPP_FAILPOINT("compactAfterAcquiredBatchTxLock");
     done = deletions_->delete_some(slice);
     if (done) done = slice.carry_out();
@@ -149,6 +179,10 @@ base::Result<Commit> CommitLoop::write(const WriteBuffer* buffer, bool with_dele
     if (done) {
       commit.deleted_rows = slice.marked().size();
       if (copy_) copy_->deleted(slice.marked());
+      if (!slice.corrupt_key().empty())
+        options.logger->warn("the compaction has deleted a corrupt row that was no longer needed; check the disk",
+                             {{"path", database->path()}, {"row", base::hex(slice.corrupt_key())}});
+      deletions_postponed_ = false;
       deletions_->deletions_committed();
       deletions_at_ = clock_.now() + backend_.options().deletion_pause;
       shrink_after_deletions_ = true;
@@ -234,8 +268,7 @@ base::Result<> CommitLoop::begin_copy(const Database& database) {
   return {};
 }
 
-// A failed copy is reported only to those who asked for the defragmentation. Only damage to the database itself stops
-// the member.
+// A failed copy is reported only to those who asked for the defragmentation, unless the database itself is corrupt.
 base::Result<bool> CommitLoop::copy_step() {
   const Options& options = backend_.options();
   const Backend::Wanted wanted = backend_.wanted();
@@ -257,8 +290,10 @@ base::Result<bool> CommitLoop::copy_step() {
   }
   auto complete = copy_->step(*database, pace_.slice_bytes);
   if (!complete) {
-    // A row of the database itself is damaged.
-    if (complete.error().code == Errc::kCorrupt) return base::Error(std::move(complete.error()));
+    if (complete.error().code == Errc::kCorrupt) {
+      if (!listener_.on_corruption) return base::Error(std::move(complete.error()));
+      listener_.on_corruption(complete.error());
+    }
     end_copy(std::move(complete.error()));
     return true;
   }

@@ -5,9 +5,12 @@
 #include <vector>
 
 #include "environment.h"
+#include "mapped_page.h"
 #include "path_check.h"
+#include "row_audit.h"
 #include "row_parts.h"
 #include "row_search.h"
+#include "row_sum.h"
 
 namespace etcdpp::backend {
 
@@ -96,14 +99,14 @@ base::Result<std::optional<base::BytesView>> ReadTransaction::get(Bucket bucket,
   if (bucket == Bucket::kKey) return get_row(key);
   const EngineCall call(environment_->path());
   const base::Bytes tree_key = small_tree_key(bucket, key);
-  ETCDPP_TRY(PathCheck(*environment_, reader_->transaction, "small").to(tree_key));
-  MDB_val wanted = as_val(tree_key);
-  MDB_val stored;
-  const int rc = mdb_get(reader_->transaction, environment_->small_tree(), &wanted, &stored);
-  if (rc == MDB_NOTFOUND) return std::optional<base::BytesView>();
-  if (rc != 0) return environment_->error(rc, "read");
-  const auto row = decode_small_row(tree_key, as_view(stored));
-  if (!row) return bad_row(*environment_, "small", tree_key, stored.mv_data);
+  PathCheck path(*environment_, reader_->transaction, "small");
+  ETCDPP_TRY(path.to(tree_key));
+  const PageView& leaf = path.leaf();
+  const std::size_t at = leaf.count() == 0 ? 0 : leaf.lower_bound(tree_key);
+  if (at == leaf.count() || leaf.key(at) != tree_key) return std::optional<base::BytesView>();
+  ETCDPP_ASSIGN(const base::BytesView stored, mapped_value(*environment_, leaf, at));
+  const auto row = decode_small_row(tree_key, stored);
+  if (!row) return bad_row(*environment_, "small", tree_key, stored.data());
   return std::optional(row->value);
 }
 
@@ -138,7 +141,7 @@ base::Result<> ReadTransaction::scan_bucket(Bucket bucket, const RowVisitor& vis
     MDB_val stored;
     int rc = mdb_cursor_get(cursor, &key, &stored, MDB_SET_RANGE);
     for (; rc == 0 && as_view(key).starts_with(prefix); rc = mdb_cursor_get(cursor, &key, &stored, MDB_NEXT)) {
-      const auto row = decode_small_row(as_view(key), as_view(stored));
+      const auto row = environment_->has_value(as_view(key), as_view(stored)) ? decode_small_row(as_view(key), as_view(stored)) : std::nullopt;
       if (!row) return bad_row(*environment_, "small", as_view(key), key.mv_data);
       ETCDPP_TRY(handle(*row));
     }
@@ -167,6 +170,16 @@ base::Result<std::uint64_t> ReadTransaction::consistent_index() const {
   if (!value) return std::uint64_t{0};
   if (value->size() != 8) return base::Error(Errc::kCorrupt, environment_->path() + ": the size of meta/consistent_index is not 8 bytes");
   return base::get_be64(value->data());
+}
+
+base::Result<> ReadTransaction::check_nothing_is_missing(std::uint64_t checksums) const {
+  return check_row_sum(*environment_, reader_->transaction, checksums);
+}
+
+base::Result<> ReadTransaction::check_corruption_is_deletable(const std::function<bool()>& proceed) const {
+  ETCDPP_ASSIGN(const RowAudit audit, audit_rows(*environment_, reader_->transaction, proceed));
+  if (audit.has_corrupt_small_rows) return base::Error(Errc::kCorrupt, environment_->path() + ": a row in tree small has a wrong checksum");
+  return {};
 }
 
 RowCursor::RowCursor(const ReadTransaction& transaction, Check check)
@@ -207,12 +220,13 @@ base::Result<bool> RowCursor::next() {
 
 base::Result<bool> RowCursor::join_row(bool there) {
   const Environment& environment = *transaction_.environment_;
-  for (;;) {
+  for (checksum_ = 0;;) {
     if (!there) {
       if (!join_->open()) return false;
       join_->give_up();
       return lost_parts(environment.path(), join_->key());
     }
+    checksum_ += stored_checksum(item_.value);
     switch (join_->take(item_.key, item_.value, check_ == Check::kRows)) {
       case RowJoin::Taken::kRow:
         row_ = {join_->key(), join_->value()};
@@ -227,13 +241,18 @@ base::Result<bool> RowCursor::join_row(bool there) {
 base::Result<bool> RowCursor::to_item(int operation, base::BytesView first) {
   const Environment& environment = *transaction_.environment_;
   const EngineCall call(environment.path());
+  const base::BytesView below = path_->below();
+  if (!below.empty()) {
+    // LMDB ends the process if it enters a corrupt leaf, so the next one is checked first.
+    const base::BytesView last = path_->leaf().key(path_->leaf().count() - 1);
+    if (operation == MDB_NEXT ? item_.key.data() == last.data() : first > last) ETCDPP_TRY(path_->to(below));
+  }
   MDB_val key = as_val(first);
   MDB_val stored;
   const int rc = mdb_cursor_get(static_cast<MDB_cursor*>(cursor_), &key, &stored, static_cast<MDB_cursor_op>(operation));
   if (rc != 0 && rc != MDB_NOTFOUND) return environment.error(rc, "scan");
   // If a leaf had lost nodes, or a damaged page hid a leaf, rows would be missing without any sign. So each leaf is
   // checked, and must begin where the one before it ends.
-  const base::BytesView below = path_->below();
   const auto passed_over = [&] { return base::Error(Errc::kCorrupt, environment.path() + ": rows from " + base::hex(below) + " on are left out"); };
   if (rc == MDB_NOTFOUND) {
     if (!below.empty()) return passed_over();
@@ -247,6 +266,7 @@ base::Result<bool> RowCursor::to_item(int operation, base::BytesView first) {
   }
   if (operation == MDB_NEXT && as_view(key) <= item_.key)
     return base::Error(Errc::kCorrupt, environment.path() + environment.place(key.mv_data) + ": row " + base::hex(as_view(key)) + " is not above the previous row");
+  if (!environment.has_value(as_view(key), as_view(stored))) return bad_row(environment, "key", as_view(key), key.mv_data);
   item_ = {as_view(key), as_view(stored)};
   return true;
 }

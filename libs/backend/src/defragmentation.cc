@@ -42,11 +42,16 @@ base::Result<bool> Defragmentation::step(const Database& from, std::size_t slice
   ETCDPP_TRY(preallocation_->reserve(environment_->allocated_bytes() + most_written(budget) + kSliceSlack));
   ETCDPP_ASSIGN(const ReadTransaction source, from.begin_read());
   ETCDPP_ASSIGN(WriteTransaction out, WriteTransaction::begin(*environment_));
-  for (const auto& row : deleted_) ETCDPP_TRY(out.erase_row(row.key, row.value_size));
+  for (const auto& row : deleted_) {
+    ETCDPP_TRY(out.erase_row(row.key, row.value_size));
+    source_checksums_ -= row.checksum;
+  }
   rows_ -= deleted_.size();
   deleted_.clear();
   ETCDPP_ASSIGN(const bool complete, copy_rows(source, out, budget));
   if (complete) {
+    // The copy gets a new sum of its checksums, which would hide a loss for ever.
+    ETCDPP_TRY(source.check_nothing_is_missing(source_checksums_));
     ETCDPP_TRY(copy_small(source, out));
     ETCDPP_TRY(environment_->set_lazy_meta(false));
   }
@@ -72,6 +77,7 @@ base::Result<bool> Defragmentation::copy_rows(const ReadTransaction& source, Wri
     // The cursor has verified the row. A row in one piece is copied together with its trailer.
     ETCDPP_TRY(out.append_row(cursor.key(), cursor.value(), WriteTransaction::Trailer::kBehind));
     ++rows_;
+    source_checksums_ += cursor.checksum();
     bytes += cursor.key().size() + cursor.value().size() + kTrailerSize;
     last_row_.assign(cursor.key());
   }

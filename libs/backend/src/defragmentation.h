@@ -66,6 +66,7 @@ class Defragmentation {
   std::vector<DeletionSlice::Marked> deleted_;
   std::size_t grown_ = 0;
   std::uint64_t rows_ = 0;
+  std::uint64_t source_checksums_ = 0;
   std::uint64_t live_bytes_ = 0;
   base::Duration last_write_{};
   bool renamed_ = false;

@@ -223,6 +223,18 @@ std::uint64_t Environment::allocated_bytes() const {
   return (static_cast<std::uint64_t>(info.me_last_pgno) + 1) * stat.ms_psize;
 }
 
+bool Environment::has_pages(std::uint64_t first, std::uint64_t count) const {
+  const auto lie_below = [&](std::uint64_t end) { return first >= 2 && first < end && count <= end - first; };
+  if (!lie_below(known_pages_.load(std::memory_order_relaxed))) [[unlikely]] {
+    const std::uint64_t end = map_->contains(map_->page(0)) ? allocated_bytes() / map_->page_size() : 0;
+    known_pages_.store(end, std::memory_order_relaxed);
+    if (!lie_below(end)) return false;
+  }
+  for (std::uint64_t i = 0; i < count; ++i)
+    if (!can_be_read(map_->page(first + i))) return false;
+  return true;
+}
+
 base::Result<std::uint64_t> Environment::free_bytes() const {
   constexpr MDB_dbi kFreeList = 0;
   const EngineCall call(path_);

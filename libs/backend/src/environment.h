@@ -68,6 +68,15 @@ class Environment {
   MDB_dbi small_tree() const { return small_tree_; }
   MDB_dbi own_tree() const { return own_tree_; }
   std::uint64_t allocated_bytes() const;
+  /// Whether a commit has allocated these pages, none is a meta page, and the disk delivers them. Any other access to the
+  /// map could end the process.
+  bool has_pages(std::uint64_t first, std::uint64_t count = 1) const;
+  /// The same for a value that LMDB has returned from a checked leaf.
+  bool has_value(std::string_view key, std::string_view value) const {
+    if (!map_->contains(key.data()) || value.data() == key.data() + key.size()) return true;
+    const std::uint64_t first = map_->page_of(value.data());
+    return has_pages(first, map_->page_of(value.data() + value.size() - 1) - first + 1);
+  }
   std::uint64_t map_size() const;
   /// The size of the free list's pages in bytes: how much can be written before the file grows. It reads the whole
   /// list.
@@ -101,6 +110,7 @@ class Environment {
   std::string path_;
   MDB_env* env_;
   std::atomic<bool> superseded_{false};
+  mutable std::atomic<std::uint64_t> known_pages_{0};
   MDB_dbi key_tree_ = 0;
   MDB_dbi small_tree_ = 0;
   MDB_dbi own_tree_ = 0;

@@ -1,5 +1,6 @@
 #include <etcdpp/backend/map_fault.h>
 
+#include <setjmp.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -33,6 +34,8 @@ std::array<Slot, kSlots> slots;
 MapFaultHandler handler;
 struct sigaction before_bus, before_segv;
 std::atomic<bool> telling{false};
+// Set while this thread is in can_be_read().
+thread_local sigjmp_buf* volatile probing = nullptr;
 
 // Builds a text without allocating memory.
 class Line {
@@ -98,6 +101,7 @@ void tell_alone() {
 }
 
 void on_fault(int signal, siginfo_t* info, void* context) {
+  if (probing) ::siglongjmp(*probing, 1);
   const char* at = static_cast<const char*>(info->si_addr);
   const char* name = signal == SIGBUS ? "SIGBUS" : "SIGSEGV";
   for (Slot& slot : slots) {
@@ -130,6 +134,19 @@ void install_map_fault_handler(const MapFaultHandler& wanted) {
   sigemptyset(&action.sa_mask);
   ::sigaction(SIGBUS, &action, &before_bus);
   ::sigaction(SIGSEGV, &action, &before_segv);
+}
+
+// The signal mask need not be saved, because of SA_NODEFER.
+bool can_be_read(const char* at) {
+  sigjmp_buf back;
+  if (sigsetjmp(back, 0) != 0) {
+    probing = nullptr;
+    return false;
+  }
+  probing = &back;
+  static_cast<void>(*static_cast<const volatile char*>(at));
+  probing = nullptr;
+  return true;
 }
 
 void engine_assertion_failed(const char* what) {

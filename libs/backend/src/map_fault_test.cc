@@ -50,7 +50,7 @@ End in_child(const std::function<void()>& body) {
 
 }  // namespace
 
-TEST_CASE("map fault: a page that cannot be read ends the process with file, page and advice") {
+TEST_CASE("map fault: a page that is lost while it is in use ends the process with file, page and advice") {
   TestDirectory directory;
   {
     auto backend = open_backend(test_options(directory));
@@ -59,15 +59,36 @@ TEST_CASE("map fault: a page that cannot be read ends the process with file, pag
   }
   const End end = in_child([&] {
     auto backend = Backend::open(test_options(directory));
-    if (!backend || ::truncate(directory.database().c_str(), 5 * 4096) != 0) ::_exit(20);
-    const auto rows = (*backend)->scan_key_rows([](base::BytesView, base::BytesView) -> base::Result<> { return {}; });
-    ::_exit(rows ? 21 : 22);
+    if (!backend) ::_exit(20);
+    const auto transaction = (*backend)->database()->begin_read();
+    const auto row = transaction->get_row(row_key(1000));
+    if (!row || ::truncate(directory.database().c_str(), 5 * 4096) != 0) ::_exit(21);
+    ::_exit((*row)->front() == 'v' ? 22 : 23);
   });
   REQUIRE(WIFEXITED(end.status));
   CHECK(WEXITSTATUS(end.status) == kNamed);
   CHECK(end.said.find(directory.database() + ": page ") == 0);
   CHECK(end.said.find("SIGBUS") != std::string::npos);
   CHECK(end.said.find("mvccdump verify " + directory.database()) != std::string::npos);
+}
+
+TEST_CASE("map fault: a page that cannot be read fails only the reads that need it") {
+  for (const std::size_t value_bytes : {500, 3'600}) {
+    TestDirectory directory;
+    auto backend = open_backend(test_options(directory));
+    for (std::uint64_t i = 1; i <= 200; ++i) backend->buffer().append_row(row_key(i), std::string(value_bytes, 'v'));
+    commit_all(*backend);
+    const End end = in_child([&] {
+      const auto transaction = backend->database()->begin_read();
+      const char* const at = (*transaction->get_row(row_key(100)))->data();
+      const auto page = static_cast<std::uintptr_t>(::sysconf(_SC_PAGESIZE));
+      if (::mprotect(const_cast<char*>(at) - reinterpret_cast<std::uintptr_t>(at) % page, page, PROT_NONE) != 0) ::_exit(20);
+      const auto scanned = transaction->scan_rows({}, {}, [](base::BytesView, base::BytesView) -> base::Result<> { return {}; });
+      const bool fail = !scanned && !transaction->get_row(row_key(100)) && !transaction->check_corruption_is_deletable({});
+      ::_exit(fail && transaction->get_row(row_key(1)) ? 0 : 21);
+    });
+    CHECK(end.status == 0);
+  }
 }
 
 TEST_CASE("map fault: what has nothing to do with a database is nobody's here") {

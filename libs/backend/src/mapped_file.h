@@ -48,6 +48,10 @@ class EngineCall {
   inline static thread_local const char* current_ = nullptr;
 };
 
+/// Reads a byte of a mapped file. Returns false if that causes a fault, and the MapFaultHandler is installed. A page that
+/// has just been read is in memory, so the caller can then use it.
+bool can_be_read(const char* at);
+
 /// LMDB has found that its structures are damaged. This function does not return.
 [[noreturn]] void engine_assertion_failed(const char* what);
 

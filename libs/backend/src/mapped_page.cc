@@ -12,8 +12,18 @@ base::Error damaged_page(const Environment& environment, std::uint64_t number, c
 
 base::Result<PageView> mapped_page(const Environment& environment, std::uint64_t number) {
   PageView page;
-  if (const char* wrong = look_at(environment.map(), number, page)) return damaged_page(environment, number, wrong);
+  if (const char* wrong = look_at(environment, number, page)) return damaged_page(environment, number, wrong);
   return page;
+}
+
+base::Result<base::BytesView> mapped_value(const Environment& environment, const PageView& leaf, std::size_t at) {
+  if (!(leaf.node_flags(at) & kBigData)) return leaf.value(at);
+  const MappedFile& map = environment.map();
+  const std::uint64_t first = base::get_le64(leaf.value(at).data());
+  const std::uint64_t size = leaf.value_size(at);
+  if (!environment.has_pages(first, overflow_pages(size, map.page_size())))
+    return damaged_page(environment, leaf.number(), "points to pages that cannot be read, or are outside of the file");
+  return base::BytesView(map.page(first) + kPageHead, size);
 }
 
 base::Result<TreeRoot> mapped_root(const Environment& environment, const char* record) {

@@ -33,6 +33,12 @@ std::size_t PageView::lower_bound(base::BytesView wanted) const {
   return branch ? low - 1 : low;
 }
 
+bool PageView::keys_ascend() const {
+  for (std::size_t i = 1; i < count_; ++i)
+    if (key(i) <= key(i - 1)) return false;
+  return true;
+}
+
 std::uint64_t owned_pages(const char* head) {
   std::uint32_t count;
   std::memcpy(&count, head + 12, sizeof count);

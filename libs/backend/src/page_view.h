@@ -54,6 +54,8 @@ class PageView {
   }
   /// The first node with key ≥ `wanted`. In a branch, the child that may contain it.
   std::size_t lower_bound(base::BytesView wanted) const;
+  /// For a leaf.
+  bool keys_ascend() const;
   /// The size of a row in a leaf, without its offset.
   static std::size_t node_size(std::size_t key_size, std::size_t value_size) { return (kNodeHead + key_size + value_size + 1) / 2 * 2; }
 

@@ -38,13 +38,23 @@ base::Result<> PathCheck::check_beside(std::uint64_t number) {
   return {};
 }
 
+base::Result<> PathCheck::check_leaf(const PageView& leaf) {
+  // LMDB would take a row with other flags for a tree.
+  for (std::size_t i = 0; i < leaf.count(); ++i)
+    if ((leaf.node_flags(i) & ~kBigData) != 0) return damaged(leaf.number(), "has a row of an unknown kind");
+  if (tree_ == kFreeList) return check_free_pages(leaf);
+  if (leaf.key(0) < from_ || (!below_.empty() && leaf.key(leaf.count() - 1) >= below_))
+    return damaged(leaf.number(), "has keys outside of its branch");
+  return {};
+}
+
 // The header of the pages with a large value says how many of them a deletion frees.
 base::Result<> PathCheck::check_value(const PageView& leaf, std::size_t at) {
   if (!(leaf.node_flags(at) & kBigData)) return {};
   const MappedFile& map = environment_.map();
   const std::uint64_t number = base::get_le64(leaf.value(at).data());
   const std::uint64_t pages = overflow_pages(leaf.value_size(at), map.page_size());
-  if (number < 2 || !map.contains(map.page(number + pages) - 1)) return damaged(leaf.number(), "points to pages outside of the file");
+  if (!environment_.has_pages(number, pages)) return damaged(leaf.number(), "points to pages that cannot be read, or are outside of the file");
   if (const char* wrong = check_overflow_head(map.page(number), number, pages)) return damaged(number, wrong);
   // Rows of the tree `key` are never overwritten, so they own no spare pages.
   const std::uint64_t owned = owned_pages(map.page(number));
@@ -66,7 +76,7 @@ base::Result<> PathCheck::check_free_pages(const PageView& leaf) {
 
 base::Result<> PathCheck::through(base::BytesView first, base::BytesView end) {
   ETCDPP_TRY(to(first));
-  while (!below_.empty() && (end.empty() || below_ < end)) ETCDPP_TRY(to(below_));
+  while (!below_.empty() && leaf_.key(leaf_.count() - 1) < end) ETCDPP_TRY(to(below_));
   return {};
 }
 
@@ -109,12 +119,13 @@ base::Result<> PathCheck::walk(base::BytesView key, End end, bool neighbours) {
     const bool known = checked_[depth] == number;
     ETCDPP_ASSIGN(const PageView page, this->page(number, known));
     if (page.is_branch() != (depth < root_.depth)) return damaged(number, "is at the wrong depth");
+    if (depth == root_.depth && !known) ETCDPP_TRY(check_leaf(page));
     checked_[depth] = number;
     if (depth == root_.depth) {
-      if (!known && tree_ != kFreeList && (page.key(0) < from || (!below.empty() && page.key(page.count() - 1) >= below)))
-        return damaged(number, "has keys outside of its branch");
-      if (tree_ == kFreeList && !known) return check_free_pages(page);
+      leaf_ = page;
       if (!neighbours) return {};
+      if (checked_order_ != number && !page.keys_ascend()) return damaged(number, "has keys out of order");
+      checked_order_ = number;
       const std::size_t at = page.lower_bound(key);
       return at < page.count() && page.key(at) == key ? check_value(page, at) : base::Result<>();
     }

@@ -33,16 +33,18 @@ class PathCheck {
   /// Checks the pages from the root to the leaf where `key` is or would be. The keys of the leaf must lie within the
   /// range that the branches allow.
   base::Result<> to(base::BytesView key) { return walk(key, End::kKey, false); }
-  /// Checks all leaves that may contain keys with first ≤ key < end. An empty `end` stands for the last key.
+  /// Checks all leaves that a cursor enters while it looks for the keys with first ≤ key < end.
   base::Result<> through(base::BytesView first, base::BytesView end);
   /// The range of keys that the branches allow for the last leaf: from() ≤ key < below(). An empty value means that
   /// there is no limit on that side.
   base::BytesView from() const { return from_; }
   base::BytesView below() const { return below_; }
+  /// The leaf that the last successful check has reached. It has no rows if the tree is empty.
+  const PageView& leaf() const { return leaf_; }
   base::Result<> to_first() { return walk({}, End::kFirst, false); }
   base::Result<> to_last() { return walk({}, End::kLast, false); }
   /// Also checks the pages that a deletion of `key` changes: the neighbours of the pages on the path, and the pages
-  /// with its value.
+  /// with its value. The keys of the leaf must ascend, or a corrupt key could stand for another row.
   base::Result<> around(base::BytesView key) { return walk(key, End::kKey, true); }
   /// Asks the system to read the branches and leaves that around() will need, without waiting for the leaves. A page
   /// fault would read far more than its page, so that scattered deletions would read the whole file. The keys
@@ -55,6 +57,7 @@ class PathCheck {
   base::Result<> find_root();
   base::Result<PageView> page(std::uint64_t number, bool known) const;
   base::Result<> check_beside(std::uint64_t number);
+  base::Result<> check_leaf(const PageView& leaf);
   base::Result<> check_value(const PageView& leaf, std::size_t at);
   base::Result<> check_free_pages(const PageView& leaf);
   base::Error damaged(std::uint64_t page, const char* what) const;
@@ -73,6 +76,8 @@ class PathCheck {
   std::array<Prefetched, kDeepestTree + 1> prefetched_{};
   std::unordered_set<std::uint64_t> checked_beside_;
   base::BytesView from_, below_;
+  PageView leaf_;
+  std::uint64_t checked_order_ = 0;
 };
 
 }  // namespace etcdpp::backend

@@ -143,16 +143,6 @@ class NodeSearch {
   __builtin_prefetch(page + page_size - at * node_size - 1);
 }
 
-base::Result<base::BytesView> value_of(const Environment& environment, const PageView& leaf, std::size_t at) {
-  if (!(leaf.node_flags(at) & kBigData)) return leaf.value(at);
-  const MappedFile& map = environment.map();
-  const std::uint64_t first = base::get_le64(leaf.value(at).data());
-  const std::uint64_t size = leaf.value_size(at);
-  if (first < 2 || !map.contains(map.page(first)) || !map.contains(map.page(first) + kPageHead + size))
-    return damaged_page(environment, leaf.number(), "points to pages outside of the file");
-  return base::BytesView(map.page(first) + kPageHead, size);
-}
-
 // One search on its way from the root to a leaf.
 class Descent {
  public:
@@ -167,7 +157,7 @@ class Descent {
   // Looks at the next page, which is at `depth` in a tree of the depth `deepest`.
   base::Result<> step(const Environment& environment, unsigned depth, unsigned deepest) {
     PageView page;
-    if (const char* wrong = look_at(environment.map(), number_, page)) [[unlikely]]
+    if (const char* wrong = look_at(environment, number_, page)) [[unlikely]]
       return damaged_page(environment, number_, wrong);
     if (page.is_branch() != (depth < deepest)) return damaged_page(environment, number_, "is at the wrong depth");
     NodeSearch search(page, row_key_);
@@ -175,7 +165,7 @@ class Descent {
     const auto at = static_cast<std::size_t>(search.at());
     if (!page.is_branch()) {
       if (!search.exact()) return {};
-      ETCDPP_ASSIGN(stored_, value_of(environment, page, at));
+      ETCDPP_ASSIGN(stored_, mapped_value(environment, page, at));
       return {};
     }
     span_ = search.span_of_child(span_);

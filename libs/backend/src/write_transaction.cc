@@ -1,9 +1,12 @@
 #include "write_transaction.h"
 
 #include <utility>
+#include <vector>
 
+#include "row_audit.h"
 #include "row_format.h"
 #include "row_parts.h"
+#include "row_search.h"
 #include "row_sum.h"
 
 namespace etcdpp::backend {
@@ -105,6 +108,32 @@ base::Result<> WriteTransaction::erase_row(base::BytesView row_key, std::size_t 
   }
   live_bytes_ -= live_size(row_key.size(), value_size);
   return {};
+}
+
+base::Result<std::optional<WriteTransaction::CorruptRow>> WriteTransaction::prepare_corrupt_row(base::BytesView row_key) {
+  const EngineCall call(environment_->path());
+  std::vector<base::Bytes> keys;
+  CorruptRow row{};
+  bool corrupt = false;
+  for (base::Bytes key(row_key);; key = part_key(row_key, static_cast<std::uint32_t>(keys.size()))) {
+    ETCDPP_ASSIGN(const auto stored, find_row(*environment_, *before_->reader, key));
+    if (!stored) break;
+    if (stored->size() < kTrailerSize) return std::optional<CorruptRow>();
+    corrupt = corrupt || !row_is_whole("key", key, *stored);
+    row.value_size += stored->size() - kTrailerSize;
+    row.checksum += stored_checksum(*stored);
+    keys.push_back(key);
+  }
+  if (!corrupt) return std::optional<CorruptRow>();
+  if (keys.size() > 1) row.value_size -= kRowSizeBytes;
+  ETCDPP_ASSIGN(const RowAudit audit, audit_rows(*environment_, before_->reader->transaction, {}));
+  for (const base::Bytes& key : keys) {
+    const auto changed = audit.changed_checksums.find(key);
+    if (changed == audit.changed_checksums.end()) continue;
+    row.checksum += changed->second;
+    row_sum_ -= changed->second;
+  }
+  return std::optional(row);
 }
 
 base::Result<> WriteTransaction::forget_small(base::BytesView tree_key) {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include <etcdpp/backend/bucket.h>
 #include <etcdpp/base/bytes.h>
@@ -28,6 +29,14 @@ class WriteTransaction {
   base::Result<> append_row(base::BytesView row_key, base::BytesView value, Trailer trailer);
   /// Deletes a row. `value_size` is the size of its value without the trailer.
   base::Result<> erase_row(base::BytesView row_key, std::size_t value_size);
+  /// A corrupt row as it was written.
+  struct CorruptRow {
+    std::size_t value_size;
+    std::uint64_t checksum;
+  };
+  /// If the last commit has this row with a wrong checksum, corrects the sum of the checksums for the erase_row() that
+  /// must follow. See DeletionBatch::erase_corrupt().
+  base::Result<std::optional<CorruptRow>> prepare_corrupt_row(base::BytesView row_key);
   /// See PathCheck::prefetch().
   void prefetch_row(base::BytesView row_key) { before_->key.prefetch(row_key); }
   base::Result<> put(Bucket bucket, base::BytesView key, base::BytesView value);

@@ -36,9 +36,13 @@ BucketScan Export::paced(backend::RowCursor::Check check, const Pace& pace) cons
     if (bucket != backend::Bucket::kKey) return transaction_.scan_bucket(bucket, counted);
     backend::RowCursor cursor(transaction_, check);
     auto there = cursor.seek({});
-    for (; there && *there; there = cursor.next()) ETCDPP_TRY(counted(cursor.key(), cursor.value()));
+    std::uint64_t checksums = 0;
+    for (; there && *there; there = cursor.next()) {
+      checksums += cursor.checksum();
+      ETCDPP_TRY(counted(cursor.key(), cursor.value()));
+    }
     ETCDPP_TRY(there);
-    return {};
+    return transaction_.check_nothing_is_missing(checksums);
   };
 }
 

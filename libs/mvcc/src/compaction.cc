@@ -1,14 +1,24 @@
 #include <etcdpp/mvcc/compaction.h>
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include <etcdpp/base/failpoint.h>
+#include <etcdpp/base/storage_fault.h>
 #include <etcdpp/mvcc/errc.h>
 #include <etcdpp/mvcc/key_value.h>
 #include <etcdpp/mvcc/revision.h>
 
 namespace etcdpp::mvcc {
+
+namespace {
+
+base::Error row_to_delete_is_missing(const Revision& row) {
+  return base::Error(Errc::kRowMissing, "revision " + std::to_string(row.main) + "." + std::to_string(row.sub) + ", which a compaction removes");
+}
+
+}  // namespace
 
 void Compaction::schedule(const Job& job) {
   std::lock_guard lock(mutex_);
@@ -27,7 +37,7 @@ bool Compaction::index_step(std::uint64_t committed_index, std::size_t budget) {
   if (committed_index < job.entry_index) return false;
   if (views_.compact_revision() < job.revision || views_.pins().hold_back(job.revision)) return false;
   if (resume_key_.empty()) job = merge_ready_jobs(committed_index);
-  if (!index_.compact(job.revision, resume_key_, budget, job.visits_all_rows ? nullptr : &removed_)) return true;
+  if (!index_.compact(job.revision, resume_key_, budget, &removed_)) return true;
   std::lock_guard lock(mutex_);
   phase_ = Phase::kIndexDone;
   return true;
@@ -56,6 +66,11 @@ bool Compaction::published() {
 bool Compaction::idle() const {
   std::lock_guard lock(mutex_);
   return jobs_.empty();
+}
+
+bool Compaction::waits() const {
+  std::lock_guard lock(mutex_);
+  return waits_;
 }
 
 void Compaction::when_idle(std::function<void()> done) {
@@ -89,6 +104,14 @@ void Compaction::set_finished_revision(std::int64_t revision) {
 
 bool Compaction::pending(std::uint64_t) {
   std::lock_guard lock(mutex_);
+  if (postponed_ && jobs_.size() > 1) {
+    removed_.erase(removed_.begin(), removed_.begin() + static_cast<std::ptrdiff_t>(committed_pass_.next_removed));
+    pass_ = committed_pass_ = {};
+    postponed_ = false;
+    jobs_.pop_front();
+    ++finished_jobs_;
+    phase_ = Phase::kIndex;
+  }
   return phase_ == Phase::kRows;
 }
 
@@ -102,7 +125,9 @@ base::Result<> Compaction::delete_some(backend::DeletionBatch& batch) {
   // the keep set.
   const ViewRef view = views_.current();
   if (view->store != store_) return {};  // The store was replaced, and its database is given up.
-  ETCDPP_ASSIGN(pass_.complete, job.visits_all_rows ? visit_all_rows(batch, job, view->index) : visit_removed_rows(batch));
+  if (!std::exchange(pass_.sorted, true)) std::sort(removed_.begin(), removed_.end());
+  const auto visited = job.visits_all_rows ? visit_all_rows(batch, job, view->index) : visit_removed_rows(batch);
+  ETCDPP_ASSIGN(pass_.complete, visited ? visited : get_past(batch, visited.error()));
   if (!pass_.complete) return {};
   ETCDPP_FAILPOINT("compactBeforeSetFinishedCompact");
   batch.put(backend::Bucket::kMeta, kFinishedCompactRevKey, RowKeyBytes({job.revision, 0}, false));
@@ -125,43 +150,67 @@ base::Result<bool> Compaction::visit_all_rows(backend::DeletionBatch& batch, con
     if (!kv) return base::Error(kv.error().code, "row " + base::hex(batch.key()) + ": " + kv.error().context);
     const bool kept = index.keeps(kv->key, row.revision, revision, keep);
     if (pass_.hash->counts(row, [&] { return kept; })) pass_.hash->add(batch.key(), batch.value());
+    if (pass_.next_removed < removed_.size()) {
+      const Revision& expected = removed_[pass_.next_removed];
+      if (expected < row.revision) return row_to_delete_is_missing(expected);
+      if (expected == row.revision) ++pass_.next_removed;
+    }
     if (!kept) batch.erase();
     pass_.next_row.assign(batch.key());
     pass_.next_row.push_back('\0');
     if (batch.exhausted()) return false;
     ETCDPP_ASSIGN(there, batch.next());
   }
+  if (pass_.next_removed < removed_.size()) return row_to_delete_is_missing(removed_[pass_.next_removed]);
   return true;
 }
 
 // The oldest row goes first. If a tombstone went before the put that it ends, a crash would bring the key back.
 base::Result<bool> Compaction::visit_removed_rows(backend::DeletionBatch& batch) {
   constexpr std::size_t kRowsAhead = 64;
-  if (pass_.next_removed == 0) std::sort(removed_.begin(), removed_.end());
   while (pass_.next_removed < removed_.size()) {
     while (pass_.next_prefetched < std::min(pass_.next_removed + kRowsAhead, removed_.size()))
       batch.prefetch(RowKeyBytes(removed_[pass_.next_prefetched++], false));
-    const RowKeyBytes row(removed_[pass_.next_removed++], false);
+    const RowKeyBytes row(removed_[pass_.next_removed], false);
     ETCDPP_ASSIGN(const bool there, batch.seek(row));
     // The key of a tombstone has one more byte.
-    if (there && batch.key().starts_with(row.view())) batch.erase();
+    if (!there || !batch.key().starts_with(row.view())) return row_to_delete_is_missing(removed_[pass_.next_removed]);
+    batch.erase();
+    ++pass_.next_removed;
     if (batch.exhausted()) break;
   }
   return pass_.next_removed == removed_.size();
 }
 
+base::Result<bool> Compaction::get_past(backend::DeletionBatch& batch, const base::Error& error) {
+  if (base::storage_fault(error) != base::StorageFault::kCorrupt) return error;
+  pass_.met_corruption = true;
+  // Only the hash would need the remaining rows.
+  if (pass_.next_removed == removed_.size()) return true;
+  for (const bool tombstone : {false, true}) {
+    ETCDPP_ASSIGN(const bool erased, batch.erase_corrupt(RowKeyBytes(removed_[pass_.next_removed], tombstone)));
+    if (!erased) continue;
+    ++pass_.next_removed;
+    return false;
+  }
+  return error;
+}
+
 void Compaction::deletions_committed() {
+  postponed_ = false;
   committed_pass_ = pass_;
   if (!pass_.complete) return;
-  const std::optional<RowHash> hash = pass_.hash;
+  const bool has_hash = pass_.hash && !pass_.met_corruption;
+  const KeyValueHash hash = has_hash ? pass_.hash->result() : KeyValueHash{};
   removed_ = std::vector<Revision>();
   pass_ = {};
   committed_pass_ = {};
   std::vector<std::function<void()>> over;
   {
     std::lock_guard lock(mutex_);
-    if (hash && jobs_.front().store_hash) views_.hashes().store(hash->result());
+    if (has_hash && jobs_.front().store_hash) views_.hashes().store(hash);
     finished_revision_ = jobs_.front().revision;
+    waits_ = false;
     jobs_.pop_front();
     ++finished_jobs_;
     phase_ = jobs_.empty() ? Phase::kNone : Phase::kIndex;
@@ -173,5 +222,16 @@ void Compaction::deletions_committed() {
 }
 
 void Compaction::deletions_aborted() { pass_ = committed_pass_; }
+
+void Compaction::deletions_postponed() {
+  postponed_ = true;
+  {
+    std::lock_guard lock(mutex_);
+    waits_ = true;
+    // A later compaction gets its turn first.
+    if (jobs_.size() > 1) return;
+  }
+  for (const auto& done : take_waiting()) done();
+}
 
 }  // namespace etcdpp::mvcc

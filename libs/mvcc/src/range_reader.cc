@@ -87,8 +87,10 @@ std::size_t RangeReader::get(std::span<KeyRead> reads) const {
   const auto found = transaction_.get_rows(std::span(rows).first(wanted));
   for (std::size_t i = 0; i < wanted; ++i) {
     auto& answer = reads[read_of[i]].key_value;
-    if (!found) {
-      answer = found.error();
+    if (!found) [[unlikely]] {
+      // A corrupt row must not fail the reads beside it.
+      const auto alone = row(keys[read_of[i]].state->modified);
+      answer = alone ? base::Result<std::optional<base::BytesView>>(std::optional(*alone)) : alone.error();
     } else if (!rows[i].value) [[unlikely]] {
       answer = lost(keys[read_of[i]].state->modified);
     } else {

@@ -275,6 +275,13 @@ std::vector<RowKey> IndexRoot::revisions(base::BytesView key, std::int64_t since
   return all;
 }
 
+std::optional<base::BytesView> IndexRoot::first_key_from(base::BytesView from) const {
+  IndexCursor cursor(*this, KeyRange::from(from), 0);
+  cursor.all_entries_ = true;
+  const KeyIndex* entry = cursor.next_entry();
+  return entry ? std::optional(entry->key()) : std::nullopt;
+}
+
 std::int64_t IndexRoot::entries() const {
   IndexCursor cursor(*this, KeyRange::all(), 0);
   cursor.all_entries_ = true;

@@ -12,18 +12,20 @@
 
 namespace etcdpp::mvcc {
 
-base::Result<History> read_history(const Views& views, std::int64_t from, const HistoryLimits& limits) {
+namespace {
+
+/// After an error, `history` has the revisions that are known to be complete.
+base::Result<> read_revisions(const Views& views, std::int64_t from, const HistoryLimits& limits, History& history) {
   ETCDPP_ASSIGN(const RangeReader reader, RangeReader::open(views));
   const View& view = reader.view();
   const std::int64_t compact_revision = reader.compact_revision();
-  History history;
   history.current_revision = view.revision;
   if (from < compact_revision) {
     return base::Error(Errc::kCompacted, "revision " + std::to_string(from) + " is below " + std::to_string(compact_revision));
   }
   if (from > view.revision) {
     history.covered_to = view.revision;
-    return history;
+    return {};
   }
 
   RevisionEventsBuilder building;
@@ -45,7 +47,7 @@ base::Result<History> read_history(const Views& views, std::int64_t from, const 
     if (row.revision.main != main) {
       end_revision();
       if (row.revision.main > view.revision) break;
-      if (history.revisions.size() >= limits.revisions || bytes >= limits.bytes) return history;
+      if (history.revisions.size() >= limits.revisions || bytes >= limits.bytes) return {};
       main = row.revision.main;
     }
     auto kv = decode_key_value(scan.value());
@@ -70,6 +72,15 @@ base::Result<History> read_history(const Views& views, std::int64_t from, const 
   ETCDPP_TRY(sequence.ended(view.revision));
   end_revision();
   history.covered_to = view.revision;
+  return {};
+}
+
+}  // namespace
+
+base::Result<History> read_history(const Views& views, std::int64_t from, const HistoryLimits& limits) {
+  History history;
+  const base::Result<> read = read_revisions(views, from, limits, history);
+  if (!read && history.revisions.empty()) return read.error();
   return history;
 }
 

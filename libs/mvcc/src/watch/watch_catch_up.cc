@@ -77,6 +77,9 @@ void WatchHub::request_history() {
 void WatchHub::on_history(HistoryBatch batch) {
   if (!asked_ || batch.ticket != ticket_) return;
   asked_ = false;
+  if (batch.error)
+    for (const Watcher* watcher : distant_->between(asked_from_, asked_from_, options_.watchers_per_round))
+      watcher->stream->sink.fail(*batch.error);
   // The database may be ahead of this hub's position in the log. Revisions after the cursor come from the log.
   while (!batch.revisions.empty() && batch.revisions.back().revision() > cursor_) batch.revisions.pop_back();
   const std::int64_t covered_to = std::min(batch.covered_to, cursor_);

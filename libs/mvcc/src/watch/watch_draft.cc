@@ -84,7 +84,12 @@ bool WatchHub::add_slice(Drafting& job) {
       ++job.event;
       if (!range.contains(event.key) || watcher.filtered(event)) continue;
       base::Bytes previous;
-      if (watcher.prev_kv && !event.creates) previous = store_.value_at(event.key, revision.revision() - 1).value_or("");
+      if (watcher.prev_kv && !event.creates) {
+        auto value = store_.read_value(event.key, revision.revision() - 1);
+        // The sink then drops the response.
+        if (!value) watcher.stream->sink.fail(value.error());
+        else if (*value) previous = **std::move(value);
+      }
       job.draft->add({.encoded = event.encoded, .prev_kv = previous, .owner = &revision});
       ++job.events_added;
       job.bytes_added += event.encoded.size() + previous.size();

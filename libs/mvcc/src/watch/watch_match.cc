@@ -90,7 +90,10 @@ std::size_t WatchHub::match(const WatcherSet& set, std::span<const RevisionEvent
         if (watcher.prev_kv && !event.creates) {
           const bool has_time = std::min(revisions[r].size(), previous_.size()) < options_.events_per_slice;
           if (touched.bytes <= touched.room && has_time) {
-            if (!previous_size) previous_bytes += previous_size.emplace(previous_value(revisions[r], e).size());
+            if (!previous_size) {
+              const auto& previous = previous_value(revisions[r], e);
+              previous_bytes += previous_size.emplace(previous ? previous->size() : 0);
+            }
             touched.bytes += *previous_size;
             touched.previous_bytes += *previous_size;
           } else {
@@ -126,8 +129,12 @@ void WatchHub::deliver(const Touched& touched, std::span<const RevisionEvents> r
   for (const Match& match : std::span(by_watcher_).subspan(touched.first, touched.count)) {
     const RevisionEvents& revision = revisions[match.revision];
     const Event event = revision[match.event];
-    const base::SharedBytes* previous =
-        watcher.prev_kv && !event.creates ? &previous_value(revision, match.event) : nullptr;
+    const base::SharedBytes* previous = nullptr;
+    if (watcher.prev_kv && !event.creates) {
+      const auto& value = previous_value(revision, match.event);
+      if (!value) return watcher.stream->sink.fail(value.error());
+      previous = &*value;
+    }
     delivery_.push_back(
         {event.encoded, previous ? previous->view() : base::BytesView(), &revision.memory(), previous, &revision});
   }
@@ -137,11 +144,14 @@ void WatchHub::deliver(const Touched& touched, std::span<const RevisionEvents> r
       {.watch_id = watcher.id, .revision = header, .fragment = watcher.fragment, .events = delivery_});
 }
 
-const base::SharedBytes& WatchHub::previous_value(const RevisionEvents& revision, std::size_t event) {
+const base::Result<base::SharedBytes>& WatchHub::previous_value(const RevisionEvents& revision, std::size_t event) {
   const auto [at, missing] = previous_.try_emplace({revision.revision(), event});
   if (missing) {
-    if (const auto value = store_.value_at(revision[event].key, revision.revision() - 1))
-      at->second = base::SharedBytes(base::BytesView(*value));
+    const auto value = store_.read_value(revision[event].key, revision.revision() - 1);
+    if (!value)
+      at->second = value.error();
+    else if (*value)
+      at->second = base::SharedBytes(base::BytesView(**value));
   }
   return at->second;
 }

@@ -58,6 +58,9 @@ class CommitLoop {
     /// A defragmentation has replaced the database. The current View still refers to the old one, so apply publishes a
     /// new View.
     std::function<void(std::uint64_t generation)> on_generation{};
+    /// If this is set, corruption that deletions or a defragmentation meet is reported here, and is no error of step().
+    /// The deletions are then postponed, and the defragmentation fails.
+    std::function<void(const base::Error&)> on_corruption{};
   };
 
   CommitLoop(Backend& backend, const base::Clock& clock);
@@ -100,6 +103,7 @@ class CommitLoop {
  private:
   friend class Backend;
   base::Result<Commit> write(const WriteBuffer* buffer, bool with_deletions);
+  base::Result<Commit> write_transaction(const WriteBuffer* buffer, bool with_deletions);
   base::Result<> write_rows(WriteTransaction& transaction, const WriteBuffer& buffer);
   base::Result<> reserve(const Environment& environment, std::uint64_t growth);
   base::Result<bool> commit_step();
@@ -127,6 +131,7 @@ class CommitLoop {
   std::optional<base::Instant> retry_at_;
   std::optional<base::Instant> deletions_at_;
   std::optional<base::Instant> reserve_at_;
+  bool deletions_postponed_ = false;
   bool shrink_after_deletions_ = false;  // a compaction has deleted rows
   std::unique_ptr<Defragmentation> copy_;
   std::optional<base::Instant> copy_at_;

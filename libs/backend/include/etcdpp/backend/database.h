@@ -73,8 +73,8 @@ struct RowLookup {
 /// transaction sees. Keep a transaction only for a slice of work of about 1 ms, and never while waiting.
 /// Memory: a large row consists of parts. get_row() joins them, and keeps the result until the transaction ends or
 /// forget_joined() is called.
-/// Errors: kCorrupt if a checksum is wrong, with file, bucket and row. Nothing is returned then, and the owner stops
-/// the member.
+/// Errors: kCorrupt if a checksum is wrong, with file, bucket and row. Nothing is returned then. Other rows can
+/// still be read.
 class ReadTransaction {
  public:
   ReadTransaction(ReadTransaction&& other) noexcept;
@@ -98,6 +98,13 @@ class ReadTransaction {
 
   /// The value of meta/consistent_index in this transaction; 0 if there is none yet.
   base::Result<std::uint64_t> consistent_index() const;
+
+  /// Call this after reading all rows of bucket `key`, with the sum of their RowCursor::checksum(). It fails if rows
+  /// are missing or outdated, as after a write that the disk has lost.
+  base::Result<> check_nothing_is_missing(std::uint64_t checksums) const;
+  /// Reads the whole database, and fails unless DeletionBatch::erase_corrupt() could remove all corruption in it: the
+  /// pages and the small buckets are intact, and no row is missing. If `proceed` returns false, the error is kCancelled.
+  base::Result<> check_corruption_is_deletable(const std::function<bool()>& proceed) const;
 
  private:
   friend class Database;
@@ -132,6 +139,8 @@ class RowCursor {
   base::Result<bool> next();
   base::BytesView key() const { return row_.key; }
   base::BytesView value() const { return row_.value; }
+  /// The stored checksum of the row, or the sum of those of its parts.
+  std::uint64_t checksum() const { return checksum_; }
 
  private:
   base::Result<bool> to_item(int operation, base::BytesView first);
@@ -145,6 +154,7 @@ class RowCursor {
   Row item_;  // the key and the stored bytes at the position of LMDB's cursor
   std::unique_ptr<RowJoin> join_;
   Row row_;
+  std::uint64_t checksum_ = 0;
 };
 
 }  // namespace etcdpp::backend

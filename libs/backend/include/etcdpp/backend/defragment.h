@@ -36,8 +36,8 @@ struct CopyPace {
 };
 
 /// Called once, in the thread of the commit loop: either when the new database is durable and in use, or with the
-/// reason why the old one stays (kCancelled, kNoSpace, or an error of the system). In that case the copy is deleted,
-/// and nothing else has changed.
+/// reason why the old one stays (kCancelled, kNoSpace, kCorrupt, or an error of the system). In that case the copy is
+/// deleted, and nothing else has changed.
 using DefragmentDone = std::function<void(base::Result<Defragmented>)>;
 
 }  // namespace etcdpp::backend

@@ -29,6 +29,10 @@ class DeletionBatch {
 
   /// Marks the current row for deletion.
   virtual void erase() = 0;
+  /// Marks the row with this key for deletion if it exists and its checksum is wrong, and returns whether it did. The
+  /// caller must know from elsewhere that the row exists and is not needed. This reads the whole database, and fails if
+  /// a page is corrupt. End the slice afterwards.
+  virtual base::Result<bool> erase_corrupt(base::BytesView /*key*/) { return false; }
   /// Writes a row of a small bucket in the same transaction. The last slice writes meta/finishedCompactRev.
   virtual void put(Bucket bucket, base::BytesView key, base::BytesView value) = 0;
 
@@ -55,6 +59,8 @@ class DeletionSource {
   /// Called when the transaction has failed, so that the last delete_some() had no effect. If the cause was a lack of
   /// space, delete_some() will be called again.
   virtual void deletions_aborted() = 0;
+  /// Called after that if the cause was corruption, and the loop goes on. It tries again after some seconds.
+  virtual void deletions_postponed() {}
 };
 
 }  // namespace etcdpp::backend

@@ -15,8 +15,8 @@ enum class Errc {
   kDamaged,
   /// The disk or the map is full. Nothing is lost; the commit is tried again each second.
   kNoSpace,
-  /// The checksum of a row or a page is wrong, or rows are out of order. The database cannot be trusted any more, and
-  /// the owner stops the member.
+  /// The checksum of a row or a page is wrong, or rows are out of order. The read or the commit fails, and the
+  /// member needs a repair.
   kCorrupt,
   kTooManyReaders,
   /// A defragmentation was cancelled before the new database was in use.

@@ -6,9 +6,12 @@ namespace etcdpp::backend {
 
 /// Decides how a process ends when its mapped database cannot be read or is damaged.
 ///
-/// The database is read through a memory mapping, so a failing device causes SIGBUS. A page that was damaged after it
-/// had been verified can lead LMDB to any address, which causes SIGSEGV or a failed assertion. The handler turns each
-/// of these into a message with the file, the page and the offset, as far as they are known, and with what to do next.
+/// The database is read through a memory mapping, so a failing device causes SIGBUS. Readers try each page before they
+/// use it, and the handler turns a fault there into the error kCorrupt.
+///
+/// Within LMDB, a page that was damaged after it had been checked can still cause SIGBUS, SIGSEGV or a failed assertion.
+/// The handler turns each of these into a message with the file, the page and the offset, as far as they are known, and
+/// with what to do next.
 /// All other faults go to the handler that was installed before.
 ///
 /// The program installs it once, before it opens a database. The library alone does not change signal handlers.

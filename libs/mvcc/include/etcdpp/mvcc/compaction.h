@@ -32,9 +32,13 @@ inline constexpr base::BytesView kFinishedCompactRevKey = "finishedCompactRev";
 /// ≤ N and hashes them, or only those that the pass over the index has removed, whose list takes 16 bytes for each. The
 /// last slice also writes finishedCompactRev.
 ///
+/// A corrupt row is deleted if the pass over the index has removed its revision, and no hash is stored then. At any
+/// other corruption the compaction waits, because rows must be deleted in order. The next compaction then takes over
+/// its remaining rows, and may remove the corrupt one too.
+///
 /// Threads: the apply loop calls schedule, index_step and published; the commit loop calls the functions of
-/// DeletionSource; any thread may call when_idle and idle. Callbacks run in the commit loop, or directly in the
-/// caller's thread if there is no compaction.
+/// DeletionSource; any thread may call when_idle, idle and waits. Callbacks run in the commit loop, or directly in
+/// the caller's thread if there is no compaction.
 class Compaction final : public backend::DeletionSource {
  public:
   /// `store` is the number of the store that owns this object (View::store).
@@ -60,8 +64,10 @@ class Compaction final : public backend::DeletionSource {
 
   /// Whether no compaction is scheduled or running.
   bool idle() const;
-  /// Calls `done` when all compactions that are scheduled now are finished. The response of a physical compaction waits
-  /// for this, and then for a commit.
+  /// Whether corruption has held up a compaction, and none has finished since.
+  bool waits() const;
+  /// Calls `done` when all compactions that are scheduled now are finished, or are held up by corruption. The response
+  /// of a physical compaction waits for this, and then for a commit.
   void when_idle(std::function<void()> done);
   /// Removes and returns the when_idle() callbacks that have not run yet. The compactions of a replaced store never
   /// finish, so pass the callbacks to when_idle() of the new store, which has the same compactions.
@@ -74,6 +80,7 @@ class Compaction final : public backend::DeletionSource {
   base::Result<> delete_some(backend::DeletionBatch& batch) override;
   void deletions_committed() override;
   void deletions_aborted() override;
+  void deletions_postponed() override;
 
  private:
   enum class Phase { kNone, kIndex, kIndexDone, kRows };
@@ -83,6 +90,8 @@ class Compaction final : public backend::DeletionSource {
   /// These do one slice, and return true after the last one.
   base::Result<bool> visit_all_rows(backend::DeletionBatch& batch, const Job& job, const IndexRoot& index);
   base::Result<bool> visit_removed_rows(backend::DeletionBatch& batch);
+  /// Ends a slice that has failed with `error`, if the compaction can go on without reading that row.
+  base::Result<bool> get_past(backend::DeletionBatch& batch, const base::Error& error);
 
   TreeIndex& index_;
   Views& views_;
@@ -99,10 +108,13 @@ class Compaction final : public backend::DeletionSource {
     std::optional<RowHash> hash;
     std::size_t next_removed = 0;
     std::size_t next_prefetched = 0;
+    bool sorted = false;
+    bool met_corruption = false;
     bool complete = false;
   };
   RowPass pass_;
   RowPass committed_pass_;
+  bool postponed_ = false;
 
   mutable std::mutex mutex_;
   struct Waiter {
@@ -111,6 +123,7 @@ class Compaction final : public backend::DeletionSource {
   };
   std::deque<Job> jobs_ ETCDPP_GUARDED_BY(mutex_);
   Phase phase_ ETCDPP_GUARDED_BY(mutex_) = Phase::kNone;
+  bool waits_ ETCDPP_GUARDED_BY(mutex_) = false;
   std::uint64_t scheduled_jobs_ ETCDPP_GUARDED_BY(mutex_) = 0;
   std::uint64_t finished_jobs_ ETCDPP_GUARDED_BY(mutex_) = 0;
   std::int64_t finished_revision_ ETCDPP_GUARDED_BY(mutex_) = -1;

@@ -28,7 +28,8 @@ struct History {
 ///
 /// The `watch` thread calls it, for one slice at a time. Threads: any. It takes a View and a database transaction for
 /// the duration of the call.
-/// Errors: kCompacted below the compact revision. kBadRow, and kCorrupt of the backend, stop the member.
+/// Errors: kCompacted below the compact revision. kBadRow, kRowMissing, and kCorrupt of the backend, if the first
+/// revision cannot be read. At a later one, the history ends before it.
 base::Result<History> read_history(const Views& views, std::int64_t from, const HistoryLimits& limits = {});
 
 }  // namespace etcdpp::mvcc

@@ -92,6 +92,9 @@ class IndexRoot {
   /// The revisions of a key with main ≥ `since`, the oldest first. They include tombstones.
   std::vector<RowKey> revisions(base::BytesView key, std::int64_t since) const;
 
+  /// The first key ≥ `from` that has any revision, even if it is deleted.
+  std::optional<base::BytesView> first_key_from(base::BytesView from) const;
+
   /// The number of all keys, including deleted ones. It visits every key, so it is only for dumps and tests.
   std::int64_t entries() const;
 

@@ -44,6 +44,8 @@ struct HistoryBatch {
   std::int64_t covered_to = 0;
   /// The revision of the store when this was read.
   std::int64_t current_revision = 0;
+  /// Set if the requested revision is corrupt. The streams of the watchers that need it then fail.
+  std::optional<base::Error> error{};
 };
 
 /// What a hub needs from the store.
@@ -55,6 +57,8 @@ class WatchStore {
   /// The encoded KeyValue of the key at `revision`. Nothing if it did not exist then, or is compacted. Called in the
   /// thread of the hub.
   virtual std::optional<base::Bytes> value_at(base::BytesView key, std::int64_t revision) = 0;
+  /// The hub calls this one. Override it if the value may be corrupt: an error fails the stream (WatchSink::fail).
+  virtual base::Result<std::optional<base::Bytes>> read_value(base::BytesView key, std::int64_t revision) { return value_at(key, revision); }
   /// Reads revisions from `from` on, at most about `bytes` bytes, in another thread (history_reader.h). The result
   /// comes through WatchHub::on_history() in the hub's thread. There is one request at a time.
   virtual void read_history(std::uint64_t ticket, std::int64_t from, std::size_t /*bytes*/) { read_history(ticket, from); }
@@ -219,7 +223,7 @@ class WatchHub {
   /// Returns true when the response has all its events.
   bool add_slice(Drafting& job);
   bool has_room_for(const Drafting& job) const;
-  const base::SharedBytes& previous_value(const RevisionEvents& revision, std::size_t event);
+  const base::Result<base::SharedBytes>& previous_value(const RevisionEvents& revision, std::size_t event);
   /// Releases the events of a pass.
   void end_pass();
   void send_due_progress(base::Instant now);
@@ -260,7 +264,7 @@ class WatchHub {
   std::vector<Match> matches_;
   std::vector<Match> by_watcher_;
   std::vector<WatchEvent> delivery_;
-  std::map<std::pair<std::int64_t, std::size_t>, base::SharedBytes> previous_;
+  std::map<std::pair<std::int64_t, std::size_t>, base::Result<base::SharedBytes>> previous_;
 };
 
 }  // namespace etcdpp::mvcc

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <etcdpp/base/bytes.h>
+#include <etcdpp/base/result.h>
 #include <etcdpp/mvcc/revision_events.h>
 
 namespace etcdpp::mvcc {
@@ -65,6 +66,10 @@ class WatchSink {
   virtual void send(const WatchDelivery& delivery) = 0;
   /// Begins a long response. A sink that returns null gets the whole response through send(), in one long step.
   virtual std::unique_ptr<WatchDraft> draft() { return nullptr; }
+  /// The next event of a watcher cannot be read. From now on the sink must have no room and drop all responses, because
+  /// the client would miss that event. It then ends the stream, without calling the hub from here. This is called only
+  /// if the WatchStore reports errors.
+  virtual void fail(const base::Error& /*error*/) {}
 };
 
 /// Computes where to divide a response for a client that accepts fragments. Returns the position after the last event
