@@ -5,7 +5,7 @@ etcdpp_add_library(server
     src/root_reset/root_plan.cc src/root_reset/root_reset.cc
     src/start_advice.cc
     src/restarts.cc
-    src/scrub_thread.cc src/early_bootstrap.cc
+    src/scrub_thread.cc src/early_bootstrap.cc src/waiting_page.cc
     src/diagnostics/diagnostics.cc src/diagnostics/quota_forecast.cc src/diagnostics/trend.cc
     src/archive/earlier_timeline.cc
   DEPS etcdpp::api etcdpp::peering etcdpp::member_tls etcdpp::member etcdpp::datadir etcdpp::repair etcdpp::state etcdpp::base

@@ -15,7 +15,8 @@ bool may_retry(RetryRule rule, const base::Error& error) {
 }
 
 bool is_sent_elsewhere(const base::Error& error) {
-  return error.code == StatusCode::kUnavailable && error.context.starts_with(std::string(base::wire_texts::kPrefix) + base::wire_texts::kDiskFull);
+  const auto says = [&](const char* text) { return error.context.starts_with(std::string(base::wire_texts::kPrefix) + text); };
+  return error.code == StatusCode::kUnavailable && (says(base::wire_texts::kDiskFull) || says(base::wire_texts::kCorruptRead));
 }
 
 bool wants_new_token(const base::Error& error) {

@@ -18,7 +18,8 @@ enum class RetryRule {
 /// True if the call may be sent again, to the next endpoint.
 bool may_retry(RetryRule rule, const base::Error& error);
 
-/// True if a member has refused the call because its disk is full. Nothing was done, so another endpoint may get the call.
+/// True if a member has refused the call because its disk is full or its database corrupt. Nothing was done, so another
+/// endpoint may get the call.
 bool is_sent_elsewhere(const base::Error& error);
 
 /// True if the server no longer accepts our token, or demands one because authentication has been enabled. The request

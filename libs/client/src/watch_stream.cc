@@ -55,6 +55,7 @@ struct WatchStream::State {
   std::shared_ptr<Connection> connection;         // reader's
   std::string token;                              // reader's; that of the stream
   unsigned renewals = 0;                          // reader's; since a watcher was last created
+  std::size_t refusals = 0;                       // reader's; since the last response that was not a creation
 
   std::mutex mutex;
   std::condition_variable changed;
@@ -163,6 +164,7 @@ base::Result<pb::WatchResponse> WatchStream::next() {
         continue;
       }
       if (response.created() && !response.canceled()) state.renewals = 0;
+      if (!response.created()) state.refusals = 0;
       std::lock_guard lock(state.mutex);
       if (auto out = state.book.receive(std::move(response))) return std::move(*out);
       continue;
@@ -171,6 +173,7 @@ base::Result<pb::WatchResponse> WatchStream::next() {
     base::Error error = state.finish();
     if (state.closed) return base::Error(Errc::kClosed);
     if (!state.renews(error) && !stream_may_resume(error)) return error;
+    if (is_sent_elsewhere(error) && ++state.refusals >= state.connections().all.size()) return error;
     state.connections().avoid(*state.connection);
     std::this_thread::sleep_for(state.pause);
     state.pause = std::min(state.pause * 2, kLongestPause);

@@ -79,20 +79,19 @@ base::Result<Promises> StartChecks::promises_of(const wal::Metadata& owner) cons
 base::Result<wal::Start> StartChecks::find_wal_start(raft::Index applied) const {
   auto start = wal::find_start(env_, paths_.wal_dir(), applied);
   if (start) return start;
-  if (start.error().code == wal::Errc::kSnapshotNotFound)
-    return files_mismatch(fmt::format("failed to find database snapshot file (snap: snapshot file doesn't exist): the "
-                                      "database in {} is missing or older than the log (it has applied index {}): {}",
-                                      data_dir_, applied, start.error().context),
-                          "restore the database from a backup of the same time");
-  if (start.error().code != wal::Errc::kSliceOutOfRange) return start;
-  const auto newest = wal::newest_snapshot(env_, paths_.wal_dir());
-  if (!newest || newest->index <= applied) return start;
+  if (start.error().code == wal::Errc::kSliceOutOfRange) {
+    const auto newest = wal::newest_snapshot(env_, paths_.wal_dir());
+    if (!newest || newest->index <= applied) return start;
+  } else if (start.error().code != wal::Errc::kSnapshotNotFound) {
+    return start;
+  }
+  const std::string state =
+      applied == 0 ? "is missing or empty" : fmt::format("is older than the WAL (it has applied index {})", applied);
+  // The message begins as etcd's does.
   return files_mismatch(
-      fmt::format("the log in {0} continues after index {1}, but the database in {2} has applied only index {3}, and "
-                  "{2}/{4} is missing: it is the database that another member had sent ({5})",
-                  paths_.wal_dir(), newest->index, paths_.own_dir(), applied, backend::received_file(newest->index),
-                  start.error().cause()),
-      "Put this file back, or replace this member with `etcdppctl member replace`");
+      fmt::format("failed to find database snapshot file (snap: snapshot file doesn't exist): the database {} {}: {}",
+                  paths_.database(), state, start.error().context),
+      "restore the database from a backup of the same time");
 }
 
 base::Result<> StartChecks::check_segment(const Promises& promises) const {

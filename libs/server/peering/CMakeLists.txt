@@ -9,6 +9,7 @@ etcdpp_add_library(peering
     src/join/new_id.cc src/running_cluster.cc src/replacements.cc src/rollback_guard.cc src/timelines.cc
     src/restore_guard.cc
     src/peer_health.cc src/pending_repair.cc src/repair_rules.cc
+    src/corrupt_keys.cc src/key_dispute.cc src/quota_waiver.cc
     src/shadow/comparison.cc src/shadow/message_filter.cc src/shadow/shadow.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::mvcc etcdpp::lease etcdpp::net etcdpp::transport
     etcdpp::metrics etcdpp::state etcdpp::repair etcdpp::datadir etcdpp::member etcdpp::member_tls etcdpp::messages
@@ -17,5 +18,5 @@ etcdpp_add_library(peering
 etcdpp_add_test(peering_test
   SOURCES
     src/corruption_checks_test.cc src/origin_guard_test.cc src/state_comparison_test.cc src/state_watch_test.cc
-    src/repair_rules_test.cc src/shadow/comparison_test.cc src/shadow/message_filter_test.cc
+    src/repair_rules_test.cc src/shadow/comparison_test.cc src/shadow/message_filter_test.cc src/key_dispute_test.cc
   DEPS etcdpp::peering)

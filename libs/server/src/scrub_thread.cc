@@ -9,7 +9,8 @@ namespace etcdpp::server {
 ScrubThread::ScrubThread(Member& member, base::Env& env,
                          std::function<void(scrub::Part, const base::Error&)> on_finding,
                          std::function<void()> on_clean_pass)
-    : interval_(member.config().scrub_interval),
+    : state_(member.state()),
+      interval_(member.config().scrub_interval),
       scrubber_({
           .env = env,
           .clock = member.clock(),
@@ -40,7 +41,8 @@ void ScrubThread::collect(Families& families) const {
   families.gauge("etcdpp_scrub_age_seconds", "Time since the last whole scrub, or since the data directory was made.",
                  seconds(now.age));
   families.gauge("etcdpp_scrub_interval_seconds", "The value of --scrub-interval.", seconds(interval_));
-  families.gauge("etcdpp_scrub_damaged", "1 from a finding of the scrub until a scrub without one.", now.damaged);
+  families.gauge("etcdpp_scrub_damaged", "1 from a finding of the scrub until the files are found intact.",
+                 now.damaged && state_.damaged);
   families.counter("etcdpp_scrub_passes_total", "Whole scrubs of database and log.", static_cast<double>(now.passes));
   families.counter("etcdpp_scrub_read_bytes_total", "Bytes that the scrub has read from the disk.",
                    static_cast<double>(now.read_bytes));

@@ -27,6 +27,7 @@ class ScrubThread {
   void collect(Families& families) const;
 
  private:
+  const MemberState& state_;
   const base::Duration interval_;
   scrub::Scrubber scrubber_;
   LowPriorityThreads thread_{"scrub"};

@@ -69,6 +69,7 @@
 #include "scrub_thread.h"
 #include "start_advice.h"
 #include "threads.h"
+#include "waiting_page.h"
 
 namespace etcdpp::server {
 
@@ -151,6 +152,8 @@ class Server::Running {
   base::Result<> open_member(Options& options, bool is_new);
   /// Opens the member. If its files are damaged, it repairs them first. If it needs a new id, it stays null.
   base::Result<> open_or_repair(const Options& options, const Member::Options& member);
+  /// While it waits, the client ports tell `etcdppctl status` why.
+  base::Result<std::vector<MemberRecord>> await_donor(const RepairOptions& options, const RepairPlan& plan);
   base::Result<> guard_restore(const Options& options);
   void add_services(std::uint64_t seed);
   /// Adds what finds damage, rollbacks and differences, and what acts on them.
@@ -371,6 +374,10 @@ base::Result<> Server::Running::open_member(Options& options, bool is_new) {
             health_.set_room(room.ready());
             if (room.stalled()) watch_->end_streams(base::Error(room.local_refusal()));
           },
+      .on_corruption =
+          [this](const base::Error& error) {
+            if (!repairs_->database_is_corrupt()) report_damage(scrub::Part::kDatabase, error);
+          },
   };
   ETCDPP_TRY(open_or_repair(options, member));
   if (member_ && network_) {
@@ -399,7 +406,7 @@ base::Result<> Server::Running::open_or_repair(const Options& options, const Mem
       case repair::Action::kRefill:
         if (!network_) break;
         if (options.on_waiting) options.on_waiting("a sound member that refills this one");
-        ETCDPP_ASSIGN(plan.promises.members, wait_for_donor(repairing, plan, tls_.peers));
+        ETCDPP_ASSIGN(plan.promises.members, await_donor(repairing, plan));
     }
     if (options.on_repair) options.on_repair();
     return carry_out(repairing, plan);
@@ -434,6 +441,19 @@ base::Result<> Server::Running::open_or_repair(const Options& options, const Mem
   return {};
 }
 
+base::Result<std::vector<MemberRecord>> Server::Running::await_donor(const RepairOptions& options, const RepairPlan& plan) {
+  std::optional<WaitingPage> page;
+  auto members = wait_for_donor(options, plan, tls_.peers, [&] {
+    listeners_.clear();
+    monitoring_listeners_.clear();
+    page.emplace(options, plan, ports_of(config_.listen_client_urls, tls_.clients, false), limits_of(config_));
+  });
+  if (!page) return members;
+  page.reset();
+  ETCDPP_TRY(bind_listeners());
+  return members;
+}
+
 base::Result<> Server::Running::guard_restore(const Options& options) {
   // Only restored files open with a known loss that no floor covers.
   const repair::KnownLoss loss(options.env, config_.effective_data_dir(), config_.wal_dir);
@@ -452,9 +472,14 @@ void Server::Running::report_damage(scrub::Part part, const base::Error& damage)
 
 void Server::Running::add_repairs(base::Env& env, bool existed) {
   if (config_.scrub_interval > base::Duration{}) {
-    scrub_.emplace(*member_, env, [this](scrub::Part part, const base::Error& damage) { report_damage(part, damage); }, [this] { repairs_->withdraw_damage(); });
+    scrub_.emplace(*member_, env, [this](scrub::Part part, const base::Error& damage) { report_damage(part, damage); }, [this] { repairs_->withdraw_log_damage(); });
     metrics_page_->add([this](Families& families) { scrub_->collect(families); });
   }
+  metrics_page_->add([this](Families& families) {
+    families.gauge("etcdpp_repair_needs_donor", "1 while the database is corrupt, and this member cannot rebuild it from its own WAL.",
+                   repairs_->database_state().needs_donor.value_or(false));
+    families.gauge("etcdpp_compaction_waiting", "1 while corruption holds up a compaction, so that the database grows.", member_->compaction_waits());
+  });
   if (shadow_) metrics_page_->add([this](Families& families) { shadow_->collect(families); });
   if (!network_) return;
   replacements_.emplace(member_->basics(), member_->cluster(), env, *network_, core_[0], *changes_, [this] { finish_replacement(); });
@@ -509,8 +534,7 @@ void Server::Running::add_services(std::uint64_t seed) {
   health_.add_methods(*gate_);
   usage_.emplace(logger_, io_, member_->lessors(), *watch_).add_methods(*gate_);
   if (network_) {
-    repair_service_.emplace(basics, cluster, *gate_, *hasher_, *network_,
-                            [this](std::string evidence) { return repairs_->report({repair::Finding::Kind::kRequested, std::move(evidence)}); });
+    repair_service_.emplace(basics, cluster, *gate_, storage, *hasher_, *network_, *repairs_);
     repair_service_->add_methods();
   }
   grpc_metrics_ = std::make_unique<GrpcMetrics>(grpc_, io_.size());

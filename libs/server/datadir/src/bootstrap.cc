@@ -163,7 +163,7 @@ base::Result<Bootstrapped> begin_again(const BootstrapOptions& o, const wal::Met
   if (boot.member_id != metadata.node_id || boot.cluster_id != metadata.cluster_id)
     return base::Error(Errc::kBadDataDirectory,
                        fmt::format("{} was created for member {:x} of cluster {:x} and is still empty, but the flags name member {:x} of "
-                                   "cluster {:x}; use the flags of the first start, or remove the directory",
+                                   "cluster {:x}; use the flags of the first start, or move the directory aside",
                                    o.config.effective_data_dir(), metadata.node_id, metadata.cluster_id, boot.member_id, boot.cluster_id));
   o.logger.info("the first start was interrupted; starting again", {{"data-dir", o.config.effective_data_dir()}});
   boot.raft_storage = std::make_unique<raft::MemoryStorage>();

@@ -236,7 +236,7 @@ TEST_CASE("bootstrap: a missing database is made from a log that begins with the
   fs::rename(directory.own(), aside);
   {
     const Life life(directory);
-    CHECK(contains(life.refusal(), "the database in " + directory.path() + " is missing or older than the log"));
+    CHECK(contains(life.refusal(), "member/etcdpp/data.lmdb is missing"));
     CHECK(contains(life.refusal(), "the log begins after index"));
   }
   // Nothing was created that would be in the way when the database is restored.

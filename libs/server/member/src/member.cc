@@ -65,8 +65,8 @@ raft::Config raft_config(const config::Config& c, std::uint64_t id, raft::Memory
 Member::Member(Options options)
     : options_(std::move(options)),
       metrics_(std::make_unique<MemberMetrics>()),
-      failure_(options_.logger, options_.on_failure),
-      quota_(options_.config.effective_quota_bytes()),
+      failure_(options_.logger, options_.on_failure, options_.on_corruption),
+      quota_(options_.config.effective_quota_bytes(), &state_.quota_waived),
       tasks_(options_.clock),
       event_log_(std::make_unique<mvcc::EventLog>(1, options_.event_log)),
       commit_report_({options_.clock, options_.logger, *metrics_, views_}) {}
@@ -379,6 +379,7 @@ std::shared_ptr<AppliedState> Member::use(std::shared_ptr<AppliedState> state) {
             apply_loop_->post([](ApplyLoop& loop) { loop.publish_due(); });
             options_.wake_core();
           },
+      .on_corruption = [this](const base::Error& error) { failure_.note_failed_read(error); },
   });
   backend::CopyPace pace = options_.copy_pace;
   pace.log_is_slow = [this, log = LogPace()]() mutable { return log.is_slow(wal_loop_->present_sync()); };
@@ -453,9 +454,11 @@ void Member::dispose(std::shared_ptr<const void> large) {
 }
 
 void Member::send_snapshot(std::function<void(base::Result<OutgoingSnapshot>)> begun) {
-  storage().commit([begun = std::move(begun)](base::Result<std::shared_ptr<const backend::Database>> database) {
+  storage().commit([this, begun = std::move(begun)](base::Result<std::shared_ptr<const backend::Database>> database) {
     auto source = database ? exchange::Export::begin(*std::move(database)) : database.error();
-    begun(source ? OutgoingSnapshot::of(*std::move(source)) : base::Result<OutgoingSnapshot>(source.error()));
+    auto snapshot = source ? OutgoingSnapshot::of(*std::move(source)) : base::Result<OutgoingSnapshot>(source.error());
+    if (database && !snapshot) failure_.note_failed_read(snapshot.error());
+    begun(std::move(snapshot));
   });
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 #include <thread>
+#include <utility>
 
 #include <etcdpp/base/shell_command.h>
 #include <etcdpp/config/source_address.h>
@@ -38,20 +39,36 @@ std::vector<std::vector<std::string>> urls_of_other_voters(const config::Config&
   return voters;
 }
 
+bool share_a_url(const std::vector<std::string>& some, const std::vector<std::string>& others) {
+  return std::ranges::find_first_of(some, others) != some.end();
+}
+
+/// Adds the voters that have joined or moved since this member last ran.
+void add_voters_of(const PeerHealth& peer, raft::NodeId self, std::vector<std::vector<std::string>>& voters) {
+  for (const MemberRecord& member : peer.members) {
+    const auto is_same = [&](const std::vector<std::string>& urls) { return share_a_url(urls, member.peer_urls); };
+    if (member.id != self && !member.is_learner && !member.peer_urls.empty() && std::ranges::none_of(voters, is_same))
+      voters.push_back(member.peer_urls);
+  }
+}
+
 }  // namespace
 
 base::Result<std::vector<MemberRecord>> wait_for_donor(const RepairOptions& options, const RepairPlan& plan,
-                                                       std::shared_ptr<net::Tls> tls) {
+                                                       std::shared_ptr<net::Tls> tls, std::function<void()> on_wait) {
   const std::uint64_t self = plan.promises.member_id;
   const std::string data_dir = options.config.effective_data_dir();
-  const auto voters = urls_of_other_voters(options.config, plan.promises);
+  auto voters = urls_of_other_voters(options.config, plan.promises);
   Questions questions(options.clock, std::move(tls), config::peer_source_address(options.config));
   for (base::Instant log_at = options.clock.now();; std::this_thread::sleep_for(kDonorPollInterval)) {
     std::vector<PeerHealth> peers;
     std::vector<std::string> asked;
-    for (const std::vector<std::string>& urls : voters) {
-      peers.push_back(ask_health(questions, urls, plan.promises.cluster_id));
-      asked.insert(asked.end(), urls.begin(), urls.end());
+    for (std::size_t i = 0; i < voters.size(); ++i) {
+      PeerHealth& peer = peers.emplace_back(ask_health(questions, voters[i], plan.promises.cluster_id));
+      for (const MemberRecord& member : peer.members)
+        if (share_a_url(member.peer_urls, voters[i])) peer.id = member.id;
+      asked.insert(asked.end(), voters[i].begin(), voters[i].end());
+      add_voters_of(peer, self, voters);
     }
     if (proves_removal(peers, self, voters.size() + 1))
       return base::Error(Errc::kRemovedMember,
@@ -65,16 +82,21 @@ base::Result<std::vector<MemberRecord>> wait_for_donor(const RepairOptions& opti
       for (MemberRecord& member : members) member.client_urls.clear();
       return members;
     }
+    if (on_wait) std::exchange(on_wait, nullptr)();
     if (options.clock.now() < log_at) continue;
     log_at = options.clock.now() + kDonorLogInterval;
     const char* reason = "no voter with an intact database responds";
-    if (std::ranges::any_of(peers, &PeerHealth::can_donate)) reason = "the voters that respond do not list this member";
-    if (choose_donor(peers, self, {}) != nullptr)
-      reason = "the only other voter lacks entries of this member, so it cannot be elected";
+    for (const PeerHealth& peer : peers) {
+      if (!peer.can_donate()) continue;
+      reason = "the voters that respond do not list this member";
+      if (std::ranges::count(peer.members, self, &MemberRecord::id) == 0) continue;
+      reason = "the other voters that respond form no quorum, and none is known to have all entries of this member";
+      break;
+    }
     options.logger.error(
-        "the files of this member are damaged, and it waits for a healthy member to refill it. Start the other "
-        "members. "
-        "If that does not help, stop all members, and run this command with all their data directories",
+        "the files of this member are damaged, and it waits for a healthy member to refill it. Its files stay in "
+        "place. Start the other members. If that does not help, stop all members, and run `etcdppctl recover` with "
+        "all their data directories",
         {{"finding", plan.finding.what},
          {"reason", std::string(reason)},
          {"asked", asked},

@@ -11,6 +11,7 @@
 #include <etcdpp/auth/errc.h>
 #include <etcdpp/lease/errc.h>
 #include <etcdpp/member/member.h>
+#include <etcdpp/peering/corruption_checks.h>
 #include <etcdpp/peering/lease_batches.h>
 #include <etcdpp/peering/shadow/shadow.h>
 #include <etcdpp/peering/state_watch.h>
@@ -68,15 +69,18 @@ class PeerEndpoints : public std::enable_shared_from_this<PeerEndpoints> {
     const auto revision = request.find("revision");
     if (revision != request.end() && !revision->is_number_integer()) return answer(*exchange, 400, "error unmarshalling request");
     net::Executor& home = exchange->executor();
+    const std::uint64_t applied = cluster_.state().applied;
     hasher_.hash(revision == request.end() ? 0 : revision->get<std::int64_t>(), home,
-                 [self = shared_from_this(), exchange = std::move(exchange)](const base::Result<KeyHasher::Hash>& hash) {
+                 [self = shared_from_this(), applied, exchange = std::move(exchange)](const base::Result<KeyHasher::Hash>& hash) {
                    if (!hash) return self->answer(*exchange, 400, hash.error().code.message());
                    nlohmann::ordered_json document{{"header", {{"revision", hash->current_revision}}}};
                    // As in etcd, zeros are left out.
                    if (hash->of_keys.hash != 0) document["hash"] = hash->of_keys.hash;
                    if (hash->of_keys.compact_revision != 0) document["compact_revision"] = hash->of_keys.compact_revision;
                    if (hash->of_keys.revision != 0) document["hash_revision"] = hash->of_keys.revision;
-                   self->respond(*exchange, net::HttpResponse::json(200, document.dump()));
+                   net::HttpResponse response = net::HttpResponse::json(200, document.dump());
+                   response.headers.emplace_back(kAppliedIndexHeader, std::to_string(applied));
+                   self->respond(*exchange, std::move(response));
                  });
   }
 

@@ -58,6 +58,9 @@ PeerHealth health_of(Member& member) {
                                        .last_term = last_term,
                                        .last_index = last_index,
                                        .database_bytes = database_copy_bytes(member)};
+  const std::uint64_t quota = member.storage().quota().limit_bytes();
+  health.details->exceeds_quota = quota != 0 && member.storage().sizes().quota >= quota;
+  health.id = state.member_id;
   const auto facts = member.facts();
   for (const auto& [id, record] : facts->membership.members()) health.members.push_back(record);
   return health;
@@ -69,7 +72,7 @@ std::string encode_health(const PeerHealth::Details& details) {
     if (!text.empty()) text += ' ';
     text += name + '=' + std::to_string(value);
   });
-  return text;
+  return details.exceeds_quota ? "exceeds-quota=1 " + text : text;
 }
 
 std::optional<PeerHealth::Details> decode_health(std::string_view text) {
@@ -89,6 +92,7 @@ std::optional<PeerHealth::Details> decode_health(std::string_view text) {
     complete = complete && value.has_value();
     field = static_cast<std::remove_reference_t<decltype(field)>>(value.value_or(0));
   });
+  details.exceeds_quota = number_after(" exceeds-quota=").value_or(0) != 0;
   return complete ? std::optional(details) : std::nullopt;
 }
 

@@ -40,6 +40,7 @@ RepairMonitor::PendingRepair::PendingRepair(RepairMonitor& monitor)
 RepairMonitor::PendingRepair::Outcome RepairMonitor::PendingRepair::step(const repair::Finding& finding) {
   if (member_.state().disk.load().files_deleted) {
     monitor_.claims_turn_ = false;
+    monitor_.set_needs_donor(true);
     log_wait(finding, "its files were deleted, so a restart would lose its data");
     return Outcome::kWait;
   }
@@ -74,6 +75,7 @@ bool RepairMonitor::PendingRepair::plan(const repair::Finding& finding) {
   action_.reset();
 
   const repair::Decision& decision = planned.decision;
+  if (finding.kind != Kind::kLog) monitor_.set_needs_donor(decision.action != repair::Action::kReplay);
   if (decision.action == repair::Action::kNone) {
     monitor_.withdraw(finding.kind);
   } else if (decision.action != repair::Action::kRefuse || decision.reason == repair::Reason::kTooOften ||
@@ -99,7 +101,8 @@ RepairMonitor::PendingRepair::Outcome RepairMonitor::PendingRepair::confirm(cons
   };
   // A new WAL is built from the database, so the database matters for both kinds of damage.
   if (finding.kind != Kind::kRequested) {
-    const base::Result<> verified = monitor_.verify_database();
+    const base::Result<> verified =
+        finding.kind == Kind::kDatabase ? monitor_.verify_suspect_database() : monitor_.verify_database();
     if (verified) monitor_.withdraw(Kind::kDatabase);
     if (monitor_.has(Kind::kDatabase) != (finding.kind == Kind::kDatabase)) return Outcome::kWait;
     if (!verified && (finding.kind == Kind::kLog || !base::is_corrupt_or_unreadable(verified.error())))

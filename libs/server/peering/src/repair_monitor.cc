@@ -12,6 +12,7 @@
 
 #include "health_request.h"
 #include "pending_repair.h"
+#include "quota_waiver.h"
 
 namespace etcdpp::server {
 
@@ -23,6 +24,9 @@ constexpr base::Duration kRefillLogInterval = std::chrono::seconds(5);
 /// The result of a verification is reported for this long, plus the time that it took.
 constexpr base::Duration kVerificationLifetime = std::chrono::seconds(10);
 constexpr base::Duration kVerificationPauseForSlowWal = std::chrono::milliseconds(4);
+/// A corrupt database is examined after each such interval, plus a multiple of the time that the last examination took.
+constexpr base::Duration kDatabaseWatchInterval = std::chrono::seconds(1);
+constexpr int kExaminationPausePerWork = 20;
 
 }  // namespace
 
@@ -76,6 +80,10 @@ base::Result<> RepairMonitor::report(repair::Finding finding) {
     started = threads_.start([this] { run_repair(); });
     repair_pending_ = started.has_value();
   }
+  if (finding.kind == Kind::kDatabase) {
+    if (!started) needs_donor_ = true;
+    if (!watches_database_) watches_database_ = threads_.start([this] { watch_database(); }).has_value();
+  }
   if (started || !requested) {
     findings_.emplace(finding.kind, std::move(finding.what));
     member.set_damaged(true);
@@ -83,10 +91,56 @@ base::Result<> RepairMonitor::report(repair::Finding finding) {
   return started;
 }
 
-void RepairMonitor::withdraw_damage() {
-  withdraw(Kind::kLog);
-  // A transfer may have found corruption in the page cache, or in pages that the scrub had already passed.
-  if (has(Kind::kDatabase) && verify_database()) withdraw(Kind::kDatabase);
+RepairMonitor::DatabaseState RepairMonitor::database_state() {
+  const std::lock_guard lock(mutex_);
+  if (!findings_.contains(Kind::kDatabase)) return {};
+  return {.corrupt = true, .needs_donor = needs_donor_, .keys = corrupt_keys_};
+}
+
+void RepairMonitor::set_needs_donor(bool needs_donor) {
+  const std::lock_guard lock(mutex_);
+  needs_donor_ = needs_donor;
+}
+
+void RepairMonitor::watch_database() {
+  const base::Clock& clock = ports_.member.clock();
+  std::unique_ptr<QuotaWaiver> waiver;
+  base::Instant examine_at = clock.now();
+  do {
+    try {
+      if (!waiver) waiver = std::make_unique<QuotaWaiver>(ports_.member, ports_.tls);
+      if (const base::Instant began = clock.now(); began >= examine_at) {
+        examine_database();
+        examine_at = clock.now() + kExaminationPausePerWork * (clock.now() - began);
+      }
+      waiver->update();
+    } catch (const std::exception& error) {  // out of memory, threads or file descriptors
+      ports_.member.basics().logger.warn("failed to examine the database; will retry",
+                                         {{"error", std::string(error.what())}});
+    }
+    const std::lock_guard lock(mutex_);
+    if (findings_.contains(Kind::kDatabase)) continue;
+    ports_.member.waive_quota(false);
+    watches_database_ = false;
+    return;
+  } while (threads_.sleep(kDatabaseWatchInterval));
+}
+
+void RepairMonitor::examine_database() {
+  if (verify_suspect_database()) return withdraw(Kind::kDatabase);
+  CorruptKeys keys = find_corrupt_keys(ports_.member.views(), *ports_.member.storage().database(),
+                                       [this] { return threads_.sleep({}); });
+  const std::lock_guard lock(mutex_);
+  corrupt_keys_ = std::move(keys);
+}
+
+base::Result<> RepairMonitor::verify_suspect_database() {
+  ETCDPP_TRY(verify_database());
+  const auto database = ports_.member.storage().database();
+  ETCDPP_ASSIGN(const backend::ReadTransaction transaction, database->begin_read());
+  ETCDPP_TRY(transaction.check_corruption_is_deletable([this] { return threads_.sleep({}); }));
+  if (ports_.member.compaction_waits()) return base::Error(backend::Errc::kCorrupt, "a compaction cannot go on");
+  return {};
 }
 
 bool RepairMonitor::has(Kind kind) {
@@ -101,6 +155,10 @@ void RepairMonitor::withdraw(Kind kind) {
   ports_.member.basics().logger.warn("the damage is no longer there, so it needs no repair",
                                      {{"finding", found->second}});
   findings_.erase(found);
+  if (kind == Kind::kDatabase) {
+    needs_donor_.reset();
+    corrupt_keys_.reset();
+  }
   ports_.member.set_damaged(!findings_.empty());
 }
 
@@ -151,7 +209,7 @@ base::Result<> RepairMonitor::verify_database() {
   base::Result<> verified = scrub::verify_database(*storage.database(), scrub::ReadFrom::kDevice, proceed);
   if (verified) verified = scrub::verify_database(*storage.database(), scrub::ReadFrom::kPageCache, proceed);
   // An I/O error may pass. The scrub, which waits before it reads again, decides whether it is damage.
-  if (!verified && base::storage_fault(verified.error()) == base::StorageFault::kCorrupt)
+  if (!verified && base::storage_fault(verified.error()) == base::StorageFault::kCorrupt && !has(Kind::kDatabase))
     static_cast<void>(report({Kind::kDatabase, verified.error().message()}));
   return verified;
 }

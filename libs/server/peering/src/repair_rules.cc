@@ -59,6 +59,17 @@ bool lists_member(const PeerHealth& peer, raft::NodeId id) {
   return std::ranges::count(peer.members, id, &MemberRecord::id) != 0;
 }
 
+/// A refilling voter does not count, because its floor may forbid it to vote.
+bool others_form_quorum(const std::vector<PeerHealth>& peers, const std::vector<MemberRecord>& members,
+                        raft::NodeId self) {
+  const auto votes = [&](const MemberRecord& member) {
+    return !member.is_learner && member.id != self && std::ranges::any_of(peers, [&](const PeerHealth& peer) {
+      return peer.id == member.id && (peer.details ? peer.details->can_vote : peer.files == PeerHealth::Files::kSound);
+    });
+  };
+  return std::ranges::count_if(members, votes) > std::ranges::count(members, false, &MemberRecord::is_learner) / 2;
+}
+
 }  // namespace
 
 RepairTurn decide_turn(const RepairSituation& situation) {
@@ -105,14 +116,11 @@ bool proves_removal(const std::vector<PeerHealth>& peers, raft::NodeId self, std
 
 const PeerHealth* choose_donor(const std::vector<PeerHealth>& peers, raft::NodeId self, const raft::Floor& floor) {
   const auto applied = [](const PeerHealth& of) { return of.details ? of.details->applied : 0; };
-  const auto is_own_vote = [self](const MemberRecord& member) { return member.id == self && !member.is_learner; };
   const PeerHealth* best = nullptr;
   for (const PeerHealth& peer : peers) {
     if (!peer.can_donate() || !lists_member(peer, self)) continue;
-    const bool needs_own_vote = std::ranges::count(peer.members, false, &MemberRecord::is_learner) == 2 &&
-                                std::ranges::any_of(peer.members, is_own_vote);
-    if (needs_own_vote && peer.details && !floor.reached_by(peer.details->last_term, peer.details->last_index))
-      continue;
+    const bool reaches_floor = peer.details && floor.reached_by(peer.details->last_term, peer.details->last_index);
+    if (!reaches_floor && !others_form_quorum(peers, peer.members, self)) continue;
     if (best == nullptr || applied(peer) > applied(*best)) best = &peer;
   }
   return best;

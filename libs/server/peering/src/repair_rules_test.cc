@@ -113,12 +113,30 @@ TEST_CASE("repair rules: only the leader or a quorum proves a removal") {
   CHECK_FALSE(proves_removal({denies, healthy_peer()}, 2, 3));
 }
 
-TEST_CASE("repair rules: the only other voter must reach the floor") {
-  const std::vector<PeerHealth> of_two{healthy_peer({1, 2})}, of_three{healthy_peer()};
+TEST_CASE("repair rules: files are given up only if a leader can be elected afterwards") {
+  const std::vector<PeerHealth> of_two{healthy_peer({1, 2})};
   CHECK(choose_donor(of_two, 2, {2, 2, 10}) == of_two.data());
   CHECK(choose_donor(of_two, 2, {2, 2, 11}) == nullptr);
-  CHECK(choose_donor(of_three, 2, {2, 2, 11}) == of_three.data());
+
+  std::vector<PeerHealth> of_three{healthy_peer(), PeerHealth()};
+  of_three[0].id = 1;
+  CHECK(choose_donor(of_three, 2, {2, 2, 10}) == of_three.data());
+  CHECK(choose_donor(of_three, 2, {2, 2, 11}) == nullptr);
   CHECK(choose_donor(of_three, 4, {}) == nullptr);
+
+  // The same voter at two addresses is no quorum.
+  of_three[1] = of_three[0];
+  CHECK(choose_donor(of_three, 2, {2, 2, 11}) == nullptr);
+  of_three[1].id = 3;
+  CHECK(choose_donor(of_three, 2, {2, 2, 11}) == of_three.data());
+  of_three[1].details->can_vote = of_three[1].details->can_donate = false;
+  CHECK(choose_donor(of_three, 2, {2, 2, 11}) == nullptr);
+
+  // etcd does not tell where its log ends.
+  of_three[0].details.reset();
+  CHECK(choose_donor(of_three, 2, {2, 2, 10}) == nullptr);
+  of_three[1].details.reset();
+  CHECK(choose_donor(of_three, 2, {2, 2, 11}) == of_three.data());
 }
 
 TEST_CASE("repair rules: failed donors pass the leadership through all replicating voters") {

@@ -37,10 +37,9 @@ void SnapshotTransfers::run(raft::Message message, OutgoingSnapshot snapshot) {
   const std::string to = base::hex(receiver);
   message.snapshot = std::make_shared<const raft::Snapshot>(std::move(snapshot.snapshot));
   const transport::DatabaseForm form = transport_.form_taken_by(message.to);
-  // The export reads through the memory map, where a bad page would end the process. This finds such a page first, and
-  // brings the others into the page cache.
+  // This finds corruption before the receiver has written anything, and brings the pages into the page cache.
   const auto verified = scrub::verify_database(*storage_.database(), scrub::ReadFrom::kPageCache, [&] { return pace(0).has_value(); });
-  const auto prepared = !verified && is_fatal(verified.error()) ? verified : snapshot.prepare(form, pace);
+  const auto prepared = !verified && is_database_fault(verified.error()) ? verified : snapshot.prepare(form, pace);
   if (prepared) {
     basics_.logger.info("sending database snapshot", {{"snapshot-index", message.snapshot->metadata.index},
                                                       {"remote-peer-id", to},
@@ -51,7 +50,7 @@ void SnapshotTransfers::run(raft::Message message, OutgoingSnapshot snapshot) {
   const auto written = prepared ? snapshot.write(form, [&](base::BytesView bytes) { return database->write(bytes); }, pace) : prepared;
   if (written) return database->end();
   basics_.logger.warn("failed to send database snapshot", {{"remote-peer-id", to}, {"error", written.error().message()}});
-  if (is_fatal(written.error())) on_bad_read_(receiver, written.error());
+  if (is_database_fault(written.error())) on_bad_read_(receiver, written.error());
 }
 
 void SnapshotTransfers::stop() {

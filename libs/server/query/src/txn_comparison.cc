@@ -121,14 +121,17 @@ namespace {
 
 /// Comparisons of single keys come first. If one of them is false, no range has to be read.
 base::Result<bool> all_hold(const mvcc::RangeReader& reader, const etcdserverpb::TxnRequest& txn, const ComparisonMemo* memo) {
+  base::Result<bool> all = true;
   for (const bool ranges : {false, true}) {
     for (const etcdserverpb::Compare& compare : txn.compare()) {
       if (compare.range_end().empty() == ranges) continue;
-      ETCDPP_ASSIGN(const bool held, TxnComparison::holds(reader, compare, memo));
-      if (!held) return false;
+      const base::Result<bool> held = TxnComparison::holds(reader, compare, memo);
+      // A corrupt row does not matter if another comparison is false.
+      if (!held) all = held;
+      else if (!*held) return false;
     }
   }
-  return true;
+  return all;
 }
 
 }  // namespace

@@ -187,7 +187,10 @@ void Archiver::run_maintenance() {
   const auto step = [this]() -> base::Result<base::Duration> {
     if (const auto last = shadow_ != nullptr ? shadow_->difference() : std::nullopt)
       maintenance_.distrust({last->matched_revision, last->matched_index});
-    if (!is_suspended()) ETCDPP_TRY(maintenance_.step());
+    const base::Result<> done = is_suspended() ? base::Result<>() : maintenance_.step();
+    // Other errors may be those of the archive.
+    if (!done && done.error().code == backend::Errc::kCorrupt) member_.failure().note_failed_read(done.error());
+    ETCDPP_TRY(done);
     return maintenance_.has_base_snapshot() ? kArchiveIdleInterval : kArchiveIdleInterval / 10;
   };
   if (repeat(step)) static_cast<void>(step());

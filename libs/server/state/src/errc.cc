@@ -66,6 +66,7 @@ std::string message_of(Errc code) {
     case Errc::kFilesDeleted: return "etcdpp: the data files of this member were deleted; use another member, and save a snapshot from this one before you stop it";
     case Errc::kDiskFull: return std::string(base::wire_texts::kPrefix) + base::wire_texts::kDiskFull + "; ask another member, and free space on this one";
     case Errc::kDisksFull: return "etcdpp: the disks of too many members are full, and their reserves are used up; free space there";
+    case Errc::kAnswerUnreadable: return "etcdpp: the request was applied, so do not repeat it, but its answer needs corrupt data of this member";
     case Errc::kAnswerTooLarge: return "etcdpp: the answer would be larger than the 2 GiB that a message can have; ask for less at a time";
   }
   return "unknown server error";

@@ -6,10 +6,12 @@
 
 #include <etcdpp/auth/errc.h>
 #include <etcdpp/base/error_category.h>
+#include <etcdpp/base/wire_texts.h>
 #include <etcdpp/lease/errc.h>
 #include <etcdpp/mvcc/errc.h>
 #include <etcdpp/raft/errc.h>
 #include <etcdpp/state/errc.h>
+#include <etcdpp/state/failure.h>
 
 namespace etcdpp::server {
 
@@ -34,6 +36,7 @@ StatusCode code_of(Errc e) {
     case Errc::kNoSpace:
     case Errc::kDisksFull:
     case Errc::kAnswerTooLarge: return StatusCode::kResourceExhausted;
+    case Errc::kAnswerUnreadable:
     case Errc::kCorrupt: return StatusCode::kDataLoss;
     case Errc::kNotEnoughStarted:
     case Errc::kTimeoutLeaderTransfer:
@@ -149,11 +152,14 @@ net::Status status_of(const base::Error& error) {
   if (error.code.category() == status_category()) return {static_cast<StatusCode>(error.code.value()), error.context};
   if (error.code.category() == make_error_code(Errc::kStopped).category()) {
     const Errc code = static_cast<Errc>(error.code.value());
-    return {code_of(code), text_of(code)};
+    return {code_of(code), code == Errc::kAnswerUnreadable ? error.message() : text_of(code)};
   }
   if (error.code.category() == make_error_code(auth::Errc::kUserEmpty).category())
     return {code_of(static_cast<auth::Errc>(error.code.value())), error.code.message()};
   if (auto status = status_of_library(error)) return *std::move(status);
+  // etcd's clients repeat such a read at another member.
+  if (is_database_fault(error))
+    return {StatusCode::kUnavailable, std::string(base::wire_texts::kPrefix) + base::wire_texts::kCorruptRead + "; ask another member: " + error.context};
   return {net::StatusCode::kUnknown, error.message()};
 }
 

@@ -212,7 +212,7 @@ void KvService::answer_txn(net::GrpcCall& call, const Caller& caller, const etcd
   const auto done = run_read_only_txn(*reader, request, response);
   basics_.metrics.requests.observe(RequestKind::kReadonlyTxn, done.has_value(), basics_.clock.now() - asked);
   if (!done) {
-    if (is_fatal(done.error())) basics_.failure.report("database cannot be read", done.error());
+    basics_.failure.note_failed_read(done.error());
     return refuse(call, done.error());
   }
   basics_.metrics.count({.ranges = static_cast<std::uint64_t>(response.responses_size())});

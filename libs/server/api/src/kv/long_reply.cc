@@ -6,6 +6,7 @@
 #include <etcdpp/api/call/status_map.h>
 #include <etcdpp/api/kv/row_producer.h>
 #include <etcdpp/api/usage/waits.h>
+#include <etcdpp/base/wire_texts.h>
 #include <etcdpp/net/io_thread.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/failure.h>
@@ -53,6 +54,7 @@ class LongReply::Producer final : public RowProducer {
   bool rows_left() const override { return !reply_->answer_->done(); }
   base::Result<> append_rows(const mvcc::RangeReader& reader, std::size_t, std::string& out) override { return reply_->append(reader, out); }
   void release_pin() override {}  // the answer has already released it
+  net::Status explain(net::Status cause) const override { return reply_->explain(std::move(cause)); }
 
   const std::shared_ptr<LongReply> reply_;
   Look look_;
@@ -159,21 +161,24 @@ void LongReply::ready(const base::Result<>& outcome) {
   if (outcome) {
     rows_at_last_look_ = answer_->listed_rows();
   } else {
-    if (is_fatal(outcome.error())) shared_.basics.failure.report("database cannot be read", outcome.error());
+    shared_.basics.failure.note_failed_read(outcome.error());
     if (!sending_) return refuse(status_of(outcome.error()));
     failed_ = outcome.error();  // the message has begun, so its producer reports the error
   }
   call_->resume_producer();
 }
 
+// A client must not repeat a request that was applied.
+net::Status LongReply::explain(net::Status cause) const {
+  if (!how_.applied) return cause;
+  if (cause.message.contains(base::wire_texts::kCorruptRead)) return status_of(answer_is_unreadable(answer_->revision()));
+  return {net::StatusCode::kResourceExhausted,
+          "etcdserver: the request was applied at revision " + std::to_string(answer_->revision()) + ", but its answer cannot be sent: " + cause.message};
+}
+
 void LongReply::refuse(net::Status status) {
-  if (how_.applied) {
-    status.code = net::StatusCode::kResourceExhausted;
-    status.message = "etcdserver: the request was applied at revision " + std::to_string(answer_->revision()) +
-                     ", but its answer cannot be sent: " + status.message;
-  }
   how_.count(false);
-  call_->finish(status);
+  call_->finish(explain(std::move(status)));
   end();
 }
 

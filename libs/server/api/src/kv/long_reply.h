@@ -58,6 +58,7 @@ class LongReply final : public LongRead, public std::enable_shared_from_this<Lon
   // Runs in the call's thread.
   void ready(const base::Result<>& outcome);
   void send();
+  net::Status explain(net::Status cause) const;
   void refuse(net::Status status);
   base::Result<> append(const mvcc::RangeReader& reader, std::string& out);
   void trim_idle_list();

@@ -81,7 +81,7 @@ void count_range(const Basics& basics, const RangeReply& reply, bool success) {
 }
 
 void refuse_range(const Basics& basics, net::GrpcCall& call, const base::Error& error) {
-  if (is_fatal(error)) basics.failure.report("database cannot be read", error);
+  basics.failure.note_failed_read(error);
   call.finish(status_of(error));
 }
 

@@ -61,8 +61,8 @@ std::expected<std::size_t, net::Status> RowProducer::produce(char* out, std::siz
     if (taken_ == bytes_.size()) {
       if (ended_) break;
       if (const auto refilled = refill(); !refilled) {
-        if (is_fatal(refilled.error())) source_.failure.report("database cannot be read", refilled.error());
-        return std::unexpected(status_of(refilled.error()));
+        source_.failure.note_failed_read(refilled.error());
+        return std::unexpected(explain(status_of(refilled.error())));
       }
       if (bytes_.empty() && !ended_) break;  // the producer of the rows calls when there are some
       continue;
@@ -107,7 +107,7 @@ void RowProducer::read_ahead() {
   }
   const std::int64_t before = rows_bytes_left_;
   if (const auto read = read_slice(); !read) {
-    if (is_fatal(read.error())) source_.failure.report("database cannot be read", read.error());
+    source_.failure.note_failed_read(read.error());
     return give_up(status_of(read.error()));
   }
   // If rows are still being chosen, the next check will find them.
@@ -134,7 +134,7 @@ void RowProducer::look() {
 }
 
 // This destroys the object.
-void RowProducer::give_up(net::Status status) { call_.abort(std::move(status)); }
+void RowProducer::give_up(net::Status status) { call_.abort(explain(std::move(status))); }
 
 CursorProducer::CursorProducer(const RowSource& source, net::GrpcCall& call, Answer answer, mvcc::RangeCursor cursor, std::string head,
                                std::string tail, AtEnd at_end)

@@ -41,11 +41,12 @@ class DatabaseHash {
     auto found = row.seek(next_row_);
     for (std::size_t bytes = 0; found && *found && bytes < kSliceBytes; found = row.next()) {
       add(row.key(), row.value());
+      checksums_ += row.checksum();
       bytes += row.key().size() + row.value().size();
     }
     ETCDPP_TRY(found);
     next_row_ = *found ? row.key() : base::BytesView();
-    return {};
+    return *found ? base::Result<>() : transaction_.check_nothing_is_missing(checksums_);
   }
   base::Result<> add_small(backend::Bucket bucket) {
     return transaction_.scan_bucket(bucket, [&](base::BytesView key, base::BytesView value) -> base::Result<> {
@@ -61,6 +62,7 @@ class DatabaseHash {
   std::size_t buckets_done_ = 0;
   base::Bytes next_row_;  // empty between two buckets
   std::uint32_t crc_ = 0;
+  std::uint64_t checksums_ = 0;
 };
 
 }  // namespace
@@ -121,6 +123,11 @@ void MaintenanceService::defragment(net::CallRef call, const Caller&, std::strin
   begin_defragment([call = std::make_shared<net::CallRef>(std::move(call))](base::Result<backend::Defragmented> result) {
     net::Executor& home = (*call)->executor();
     home.post([call, result = std::move(result)] {
+      // A client would repeat it after UNAVAILABLE, and each attempt copies the database up to the corrupt row.
+      if (!result && result.error().code == backend::Errc::kCorrupt)
+        return (*call)->finish(net::StatusCode::kFailedPrecondition,
+                               "etcdpp: the defragmentation must wait until this member is repaired: " + result.error().message());
+      if (!result && is_database_fault(result.error())) return (*call)->finish(net::StatusCode::kUnknown, result.error().message());
       if (!result) return refuse(**call, result.error());
       reply(**call, etcdserverpb::DefragmentResponse());
     });
@@ -193,7 +200,7 @@ void MaintenanceService::answer_hash(const std::shared_ptr<net::CallRef>& call, 
   home.post([this, call, crc = std::move(crc)] {
     hash_calls_.next();
     if (!crc) {
-      if (is_fatal(crc.error())) basics_.failure.report("database cannot be read", crc.error());
+      basics_.failure.note_failed_read(crc.error());
       return refuse(**call, crc.error());
     }
     etcdserverpb::HashResponse response;

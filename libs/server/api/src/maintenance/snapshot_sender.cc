@@ -248,7 +248,7 @@ void SnapshotSender::run(const StreamPtr& stream, base::Result<std::unique_ptr<e
   exported = base::Error(Errc::kContextCanceled);  // this ends the read transaction
   if (sent) return Stream::finish(stream);
   basics_.logger.warn("failed to send database snapshot to client", {{"error", sent.error().message()}});
-  if (is_fatal(sent.error())) basics_.failure.report("database cannot be read", sent.error());
+  basics_.failure.note_failed_read(sent.error());
   Stream::abort(stream, status_of(sent.error()));
 }
 

@@ -35,8 +35,9 @@ bool HistoryLoop::step() {
       batch.revisions = std::move(history->revisions);
       batch.covered_to = history->covered_to;
       batch.current_revision = history->current_revision;
-    } else if (is_fatal(history.error())) {
-      failure_.report("database cannot be read", history.error());
+    } else if (is_database_fault(history.error())) {
+      failure_.note_failed_read(history.error());
+      batch.error = history.error();
     }
     request.hub->answer(std::move(batch));
   }

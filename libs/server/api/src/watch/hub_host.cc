@@ -60,17 +60,15 @@ void HubHost::add_to(WatchStats& stats) const {
 
 std::int64_t HubHost::compact_revision() const { return storage_.views().compact_revision(); }
 
-std::optional<base::Bytes> HubHost::value_at(base::BytesView key, std::int64_t revision) {
+base::Result<std::optional<base::Bytes>> HubHost::read_value(base::BytesView key, std::int64_t revision) {
   const auto reader = mvcc::RangeReader::open(storage_.views());
-  if (!reader) return std::nullopt;
-  if (!reader->resolve(revision)) return std::nullopt;
+  if (!reader || !reader->resolve(revision)) return std::optional<base::Bytes>();
   const auto value = reader->get(key, revision);
   if (!value) {
-    if (is_fatal(value.error())) basics_.failure.report("database cannot be read", value.error());
-    return std::nullopt;
+    basics_.failure.note_failed_read(value.error());
+    return value.error();
   }
-  if (!*value) return std::nullopt;
-  return base::Bytes(**value);
+  return *value ? std::optional(base::Bytes(**value)) : std::nullopt;
 }
 
 }  // namespace etcdpp::server

@@ -182,7 +182,13 @@ class WatchStream final : public net::GrpcStream, private mvcc::WatchSink {
     thread_.hub().create(*stream_, create);
   }
 
+  /// etcd's client then resumes all watchers of the stream at another member. A cancellation would end the one for good.
+  void fail(const base::Error& error) override {
+    if (std::exchange(failed_, true)) return;
+    call_.executor().post([call = call_.ref(), status = status_of(error)] { call->finish(status); });
+  }
   std::size_t room() const override {
+    if (failed_) return 0;
     const std::size_t share = thread_.share(unsent_);
     const std::size_t pending = call_.pending_send_bytes();
     if (pending <= kRoomAgainBytes && !long_response_) return std::max(share - pending, service_.long_responses_.left());
@@ -212,6 +218,7 @@ class WatchStream final : public net::GrpcStream, private mvcc::WatchSink {
     return bytes - largest > 4 * kLeastShare && bytes - largest > 2 * room();
   }
   void send(WatchMessage response) {
+    if (failed_) return;
     const std::size_t bytes = response.size();
     usage_.count_stream_response(call_, bytes);
     // A response ends with a whole revision, so it may be longer than the room that it was made for.
@@ -243,6 +250,7 @@ class WatchStream final : public net::GrpcStream, private mvcc::WatchSink {
   mvcc::WatchHub::Stream* stream_;
   std::size_t unsent_ = 0;           // as the thread's streams know it
   ByteBudget::Share long_response_;  // for a response above the share of the stream, until the client has taken it
+  bool failed_ = false;
   std::string header_;
   std::int64_t header_revision_ = 0;
   std::uint64_t header_term_ = 0;

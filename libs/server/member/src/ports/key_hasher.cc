@@ -24,7 +24,7 @@ void KeyHasher::hash(std::int64_t revision, base::Executor& home, Done<Hash> don
     const auto over = std::exchange(job->started, true) ? job->hash.step() : job->hash.start();
     if (over && !*over) return true;
     basics_.metrics.hash_kv.observe(basics_.clock.now() - job->begin);
-    if (!over && is_fatal(over.error())) basics_.failure.report("database cannot be read", over.error());
+    if (!over) basics_.failure.note_failed_read(over.error());
     home.post([job, over] { job->done(over ? base::Result<Hash>(Hash{job->hash.result(), job->hash.current_revision()}) : over.error()); });
     return false;
   });

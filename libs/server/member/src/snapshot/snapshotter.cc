@@ -55,6 +55,9 @@ void Snapshotter::save(raft::Snapshot snapshot, bool downgrades) {
     // If the data directory is being deleted, the process must stay alive. DeletionDetector will know by the retry.
     const bool missing = !written && written.error().code == std::errc::no_such_file_or_directory;
     if (!std::exchange(directory_was_missing_, missing) && missing) return postpone(written.error());
+    // Nothing depends on the file yet. Only a failed sync, and a directory that the next start creates, stop the
+    // member.
+    if (!written && !missing && written.error().code != std::errc::io_error) return postpone(written.error());
     if (!written) {
       ports_.failure.report("snapshot file cannot be written", written.error());
       return;

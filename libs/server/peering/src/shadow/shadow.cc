@@ -147,7 +147,7 @@ void Shadow::compare_current_keys() {
   if (only_compactions_) return;
   if (!undecided_ || undecided_->hash.compact_revision != member_.views().compact_revision()) {
     const base::Result<Sample> sample = hash_current_keys();
-    if (!sample && is_fatal(sample.error())) member_.failure().report("database cannot be read", sample.error());
+    if (!sample) member_.failure().note_failed_read(sample.error());
     if (!sample || !thread_.sleep(kVoterLagAllowance)) return;
     undecided_ = *sample;
   }

@@ -284,9 +284,13 @@ void ApplyLoop::apply_request(const raft::Entry& entry, const etcdserverpb::Inte
   long_entry_runs_.store(takes_long, std::memory_order_relaxed);
   Applied applied = refused ? Applied{base::Error(mvcc::Errc::kCompacted)} : applier_.apply(request, entry.index, ports_.waiters.waits(id));
   long_entry_runs_.store(false, std::memory_order_relaxed);
-  if (!applied.response && is_fatal(applied.response.error())) {
+  if (!applied.response && is_database_fault(applied.response.error())) {
     ports_.failure.report("database cannot be read while applying", applied.response.error());
     return;
+  }
+  if (const auto failed = std::exchange(state_->failed_read, std::nullopt)) {
+    ports_.failure.note_failed_read(*failed);
+    if (applied.response) applied.response = answer_is_unreadable(state_->store.revision());
   }
   if (request.has_alarm() || request.has_cluster_version_set() || request.has_cluster_member_attr_set() || request.has_downgrade_info_set())
     facts_changed_ = true;

@@ -6,18 +6,25 @@
 
 namespace etcdpp::server {
 
+namespace {
+
+base::Result<> add_previous_rows(const mvcc::WriteTxn& txn, const mvcc::KeyRange& range, etcdserverpb::DeleteRangeResponse& response) {
+  ETCDPP_ASSIGN(const mvcc::RangeReader reader, txn.reader());
+  std::vector<mvcc::RangeRow> rows;
+  ETCDPP_TRY(reader.range(range, {}, rows));
+  for (const mvcc::RangeRow& row : rows)
+    if (!response.add_prev_kvs()->ParseFromArray(row.key_value.data(), static_cast<int>(row.key_value.size())))
+      return base::Error(mvcc::Errc::kBadRow, "previous row is no KeyValue message");
+  return {};
+}
+
+}  // namespace
+
 base::Result<std::int64_t> delete_in_txn(ApplyState& state, mvcc::WriteTxn& txn, const etcdserverpb::DeleteRangeRequest& request,
                                          etcdserverpb::DeleteRangeResponse* response) {
   const auto range = mvcc::KeyRange::of(request.key(), request.range_end());
   if (request.prev_kv()) ++state.done.ranges;
-  if (response && request.prev_kv()) {
-    ETCDPP_ASSIGN(const mvcc::RangeReader reader, txn.reader());
-    std::vector<mvcc::RangeRow> rows;
-    ETCDPP_TRY(reader.range(range, {}, rows));
-    for (const mvcc::RangeRow& row : rows)
-      if (!response->add_prev_kvs()->ParseFromArray(row.key_value.data(), static_cast<int>(row.key_value.size())))
-        return base::Error(mvcc::Errc::kBadRow, "previous row is no KeyValue message");
-  }
+  if (response && request.prev_kv()) ETCDPP_TRY(read_for_answer(state, add_previous_rows(txn, range, *response)));
   ++state.done.deletes;
   const std::int64_t deleted = txn.delete_range(range);
   if (response) {
@@ -45,12 +52,16 @@ base::Result<ResponseMessage> apply_delete_range(ApplyState& state, const etcdse
   return unread;
 }
 
+base::Result<> read_range(const base::Result<mvcc::RangeReader>& reader, const etcdserverpb::RangeRequest& request, etcdserverpb::RangeResponse& response) {
+  if (!reader) return reader.error();
+  ETCDPP_ASSIGN(const RangeSelection selection, select_range(*reader, request));
+  return fill_response(selection, response);
+}
+
 base::Result<ResponseMessage> apply_range(ApplyState& state, const etcdserverpb::RangeRequest& request) {
-  ETCDPP_ASSIGN(const mvcc::RangeReader reader, state.store.applied_reader());
-  ETCDPP_ASSIGN(const RangeSelection selection, select_range(reader, request));
-  ++state.done.ranges;
   auto response = std::make_unique<etcdserverpb::RangeResponse>();
-  ETCDPP_TRY(fill_response(selection, *response));
+  ETCDPP_TRY(read_for_answer(state, read_range(state.store.applied_reader(), request, *response)));
+  ++state.done.ranges;
   return ResponseMessage(std::move(response));
 }
 

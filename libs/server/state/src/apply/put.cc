@@ -23,15 +23,18 @@ base::Result<> put_in_txn(ApplyState& state, mvcc::WriteTxn& txn, const etcdserv
   const bool previous_wanted = response && request.prev_kv();
   if (previous_wanted || request.ignore_value() || request.ignore_lease()) {
     ++state.done.ranges;
-    ETCDPP_ASSIGN(const mvcc::RangeReader reader, txn.reader());
-    ETCDPP_ASSIGN(const auto row, reader.get(request.key(), txn.revision()));
-    if (row) {
+    const auto read = [&]() -> base::Result<> {
+      ETCDPP_ASSIGN(const mvcc::RangeReader reader, txn.reader());
+      ETCDPP_ASSIGN(const auto row, reader.get(request.key(), txn.revision()));
+      if (!row) return {};
       ETCDPP_ASSIGN(const mvcc::KeyValue previous, mvcc::decode_key_value(*row));
       if (request.ignore_value()) value = kept_value.assign(previous.value);
       if (request.ignore_lease()) lease = previous.lease;
       if (previous_wanted && !response->mutable_prev_kv()->ParseFromArray(row->data(), static_cast<int>(row->size())))
         return base::Error(mvcc::Errc::kBadRow, "previous row is no KeyValue message");
-    }
+      return {};
+    }();
+    ETCDPP_TRY(request.ignore_value() || request.ignore_lease() ? read : read_for_answer(state, read));
   }
   txn.put(request.key(), value, lease);
   ++state.done.puts;

@@ -13,8 +13,18 @@ namespace etcdpp::server {
 /// These functions apply each kind of request to the state (docs/formats/log-entries.md). The result depends only on
 /// the state and the request, so all members that apply the same log have the same rows.
 ///
-/// An error belongs to the request, and leaves no partial changes. The exception is a database that can no longer be
-/// read: these errors have codes of backend or mvcc (see is_fatal()), and stop the member.
+/// An error belongs to the request, and leaves no partial changes. The exception is a corrupt row on which the
+/// effect depends: these errors have codes of backend or mvcc (see is_database_fault()), and stop the member.
+
+/// Takes the result of a read that only the answer needs. Corruption there must not change the effect of the entry, so
+/// it is noted in ApplyState::failed_read, and is no error.
+inline base::Result<> read_for_answer(ApplyState& state, base::Result<> read) {
+  if (read || !is_database_fault(read.error())) return read;
+  state.failed_read = std::move(read.error());
+  return {};
+}
+
+base::Result<> read_range(const base::Result<mvcc::RangeReader>& reader, const etcdserverpb::RangeRequest& request, etcdserverpb::RangeResponse& response);
 
 /// This is hop 11 of a Put.
 base::Result<ResponseMessage> apply_put(ApplyState& state, const etcdserverpb::PutRequest& request);

@@ -41,9 +41,7 @@ base::Result<> run_path(ApplyState& state, mvcc::WriteTxn& write, const TxnReque
       case RequestOp::kRequestRange: {
         auto& range = *answer.mutable_response_range();
         ++state.done.ranges;
-        ETCDPP_ASSIGN(const mvcc::RangeReader reader, write.reader());
-        ETCDPP_ASSIGN(const RangeSelection selection, select_range(reader, op.request_range()));
-        ETCDPP_TRY(fill_response(selection, range));
+        ETCDPP_TRY(read_for_answer(state, read_range(write.reader(), op.request_range(), range)));
         range.mutable_header()->set_revision(write.revision());
         break;
       }

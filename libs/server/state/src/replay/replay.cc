@@ -89,7 +89,7 @@ class Replay::State {
   /// Finishes compactions and commits, and begins an export of the result.
   base::Result<std::unique_ptr<exchange::Export>> settle() {
     // An entry that is refused changes nothing, but one that the database has failed on may be half applied.
-    if (const auto why = failure_.error(); why && is_fatal(*why)) return *why;
+    if (const auto why = failure_.error(); why && is_database_fault(*why)) return *why;
     for (bool did = true; did;) {
       did = loop_->step();
       did |= applied_->backend->freeze();

@@ -104,6 +104,9 @@ class Member final {
     Large large{};
     /// The simulator uses a tiny window, so that writes have to wait.
     AdmissionLimits admission{};
+    /// Called in any thread, and again and again, when a read or maintenance has met corruption, and the member goes on.
+    /// It must return at once. Without it, that is a failure.
+    std::function<void(const base::Error&)> on_corruption{};
   };
 
   /// Creates a new member, or opens the one in the data directory. Errors are single lines that say what to do.
@@ -174,6 +177,9 @@ class Member final {
   /// The data of this member differ from those of the others. It serves no clients from now on.
   void set_diverged() { state_.diverged = true; }
   void set_damaged(bool damaged) { state_.damaged = damaged; }
+  void waive_quota(bool waived) { state_.quota_waived = waived; }
+  /// See mvcc::Compaction::waits().
+  bool compaction_waits() const { return present_.get()->store.compaction().waits(); }
   std::shared_ptr<const ClusterFacts> facts() const { return apply_loop_->facts(); }
   Proposer& proposer() { return *proposer_; }
   ReadIndexer& read_indexer() { return *read_indexer_; }

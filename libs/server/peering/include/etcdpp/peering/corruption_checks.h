@@ -25,6 +25,8 @@ struct PeerHash {
   mvcc::KeyValueHash of_keys;
   std::int64_t current_revision = 0;
 };
+/// etcdpp's answer has this header, with an index that the member had applied before it began to hash.
+inline constexpr const char* kAppliedIndexHeader = "X-Etcdpp-Applied-Index";
 /// The question to another member, and its answer, which is empty if there is no hash.
 net::OutgoingRequest hash_question(std::int64_t revision);
 std::optional<PeerHash> read_hash(const PeerAnswer& answer);

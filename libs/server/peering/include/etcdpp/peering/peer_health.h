@@ -34,6 +34,8 @@ struct PeerHealth {
     raft::Index last_index = 0;
     /// The estimated size of a copy of its database.
     std::uint64_t database_bytes = 0;
+    /// Its database has grown beyond its quota. Releases before 0.4.0 do not tell that.
+    bool exceeds_quota = false;
     friend bool operator==(const Details&, const Details&) = default;
   };
 
@@ -42,6 +44,8 @@ struct PeerHealth {
   std::optional<Details> details{};
   /// The membership as this peer knows it, which may be outdated.
   std::vector<MemberRecord> members{};
+  /// The peer's ID. Only choose_donor() needs it.
+  raft::NodeId id = raft::kNone;
 
   bool can_donate() const { return details ? details->can_donate : files == Files::kSound; }
 };
@@ -52,8 +56,8 @@ PeerHealth health_of(Member& member);
 /// See Details::database_bytes. Threads: any.
 std::uint64_t database_copy_bytes(Member& member);
 
-/// The value of the header `X-Etcdpp-Health`. Decoding skips unknown fields, and returns nothing if a known one is
-/// missing or malformed.
+/// The value of the header `X-Etcdpp-Health`. Decoding skips unknown fields, and returns nothing if one of
+/// release 0.3.0 is missing or malformed.
 std::string encode_health(const PeerHealth::Details& details);
 std::optional<PeerHealth::Details> decode_health(std::string_view text);
 

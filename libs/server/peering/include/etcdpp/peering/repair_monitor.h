@@ -13,6 +13,7 @@
 #include <etcdpp/member/ports/low_priority_threads.h>
 #include <etcdpp/net/http1.h>
 #include <etcdpp/net/tls.h>
+#include <etcdpp/peering/corrupt_keys.h>
 #include <etcdpp/repair/finding.h>
 
 namespace etcdpp::server {
@@ -23,7 +24,10 @@ class Member;
 /// (repair_rules.h). The next start performs the repair. It also reports the member's health to its peers, and verifies
 /// the database when a peer wants to be refilled from it.
 ///
-/// Threads: report() and withdraw_damage() in any; the rest in the owner's. Background threads run only while needed.
+/// A corrupt database is examined again and again, because a compaction or a snapshot may remove the corruption.
+///
+/// Threads: add_endpoint(), start() and stop() in the owner's; the rest in any. Background threads run only while
+/// needed.
 class RepairMonitor {
  public:
   struct Ports {
@@ -50,9 +54,17 @@ class RepairMonitor {
   /// Reports corruption or requests a refill, and returns at once. An error says why there will be no repair. Reasons
   /// that turn up later are logged. In both cases, the member keeps running.
   base::Result<> report(repair::Finding finding);
-  /// Call it after a clean scrub. It withdraws the reports of corruption, but verifies a suspect database once more,
-  /// which blocks until done or until stop(). A requested refill stays.
-  void withdraw_damage();
+  /// Call it after a clean scrub. It withdraws a report of corruption in the WAL.
+  void withdraw_log_damage() { withdraw(Kind::kLog); }
+
+  struct DatabaseState {
+    bool corrupt = false;
+    /// Whether only another member's database can repair it. Both fields are empty until they are known.
+    std::optional<bool> needs_donor{};
+    std::optional<CorruptKeys> keys{};
+  };
+  DatabaseState database_state();
+  bool database_is_corrupt() { return has(Kind::kDatabase); }
 
  private:
   using Kind = repair::Finding::Kind;
@@ -67,12 +79,21 @@ class RepairMonitor {
   void run_repair();
   /// Verifies the database on the device and in the page cache, and reports any corruption.
   base::Result<> verify_database();
+  /// The same for a database with a finding. It also fails if rows are missing, or a compaction waits.
+  base::Result<> verify_suspect_database();
   void verify_for_peer();
+  /// Runs until the finding about the database is withdrawn.
+  void watch_database();
+  void examine_database();
+  void set_needs_donor(bool needs_donor);
 
   const Ports ports_;
   std::mutex mutex_;
   std::map<Kind, std::string> findings_ ETCDPP_GUARDED_BY(mutex_);
   bool repair_pending_ ETCDPP_GUARDED_BY(mutex_) = false;
+  bool watches_database_ ETCDPP_GUARDED_BY(mutex_) = false;
+  std::optional<bool> needs_donor_ ETCDPP_GUARDED_BY(mutex_);
+  std::optional<CorruptKeys> corrupt_keys_ ETCDPP_GUARDED_BY(mutex_);
   std::atomic<bool> claims_turn_{false};
   std::atomic<base::Instant> verified_until_{base::Instant::min()};
   /// Requests to verify the database are ignored until then.

@@ -59,8 +59,9 @@ RepairTurn decide_turn(const RepairSituation& situation);
 /// `voters` that it last knew, because a lagging peer may not have applied its addition yet.
 bool proves_removal(const std::vector<PeerHealth>& peers, raft::NodeId self, std::size_t voters);
 
-/// Returns the most up-to-date peer that could refill `self`, which cannot start on its files, or null. With two
-/// voters, the peer's Raft log must reach `floor`: otherwise `self` could never vote for it, and nobody could lead.
+/// Returns the most up-to-date peer that could refill `self`, which cannot start on its files, or null. A leader must
+/// be electable once those files are set aside: either the other voters that respond form a quorum, or the peer's Raft
+/// log reaches `floor`, so that `self` can vote for it.
 const PeerHealth* choose_donor(const std::vector<PeerHealth>& peers, raft::NodeId self, const raft::Floor& floor);
 
 /// Returns the voter that should take over from a leader that cannot read its database, or kNone. It is the next

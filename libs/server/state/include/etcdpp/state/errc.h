@@ -62,6 +62,7 @@ enum class Errc {
   kSnapshotUnderway,
   kNoStack,
   kAnswerTooLarge,
+  kAnswerUnreadable,
   kDiskFull,
   kDisksFull,
   kRefilling,

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 #include <mutex>
 #include <optional>
@@ -19,8 +20,13 @@ namespace etcdpp::server {
 /// Threads: any.
 class Failure {
  public:
-  Failure(base::Logger& logger, std::function<void(const base::Error&)> on_failure)
-      : logger_(logger), on_failure_(std::move(on_failure)) {}
+  Failure(base::Logger& logger, std::function<void(const base::Error&)> on_failure,
+          std::function<void(const base::Error&)> on_corruption = {})
+      : logger_(logger), on_failure_(std::move(on_failure)), on_corruption_(std::move(on_corruption)) {}
+
+  /// Call this for every failed read on which no change depends. If the database is the cause, the owner is told, so
+  /// that it can repair the member, which keeps running. An owner without `on_corruption` gets a report() instead.
+  void note_failed_read(const base::Error& error);
 
   void report(std::string_view what, const base::Error& error) {
     {
@@ -40,14 +46,16 @@ class Failure {
  private:
   base::Logger& logger_;
   const std::function<void(const base::Error&)> on_failure_;
+  const std::function<void(const base::Error&)> on_corruption_;
   std::atomic<bool> failed_{false};
   mutable std::mutex mutex_;
   std::optional<base::Error> error_ ETCDPP_GUARDED_BY(mutex_);
 };
 
-/// Whether the database can no longer be trusted. The member must then stop. Too many readers or a full disk do not
-/// count.
-bool is_fatal(const base::Error& error);
+/// Whether the database is corrupt or cannot be read. Too many readers or a full disk do not count.
+bool is_database_fault(const base::Error& error);
+/// The error for a request that was applied at `revision`, if only its answer has met such a fault.
+base::Error answer_is_unreadable(std::int64_t revision);
 /// Use this for an error after some changes of a request were made. Whatever the error is, the state can no longer be
 /// trusted.
 base::Error half_done(const base::Error& error);

@@ -60,6 +60,9 @@ struct MemberState {
   std::atomic<bool> refilling{false};
   /// Damage was found in its files, and it runs on until it can repair itself (RepairMonitor).
   std::atomic<bool> damaged{false};
+  /// Corruption may keep its compactions from freeing space, and a quorum of other voters has space. So its own quota
+  /// does not stop the cluster (RepairMonitor).
+  std::atomic<bool> quota_waived{false};
   /// The repairs of this data directory. They do not change after the bootstrap.
   struct Repairs {
     std::vector<std::pair<std::string_view, std::uint64_t>> counts{};

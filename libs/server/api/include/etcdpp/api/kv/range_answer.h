@@ -76,7 +76,7 @@ void count_range(const Basics& basics, const RangeTimes& times, bool success);
 /// The same for a Range that is answered now.
 void count_range(const Basics& basics, const RangeReply& reply, bool success);
 
-/// Refuses a range that failed. If the database cannot be read, the member stops.
+/// Refuses a range that failed. If the database cannot be read, that is reported for a repair.
 void refuse_range(const Basics& basics, net::GrpcCall& call, const base::Error& error);
 
 }  // namespace etcdpp::server

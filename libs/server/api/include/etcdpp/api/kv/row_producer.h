@@ -59,6 +59,8 @@ class RowProducer : public net::MessageProducer {
   virtual base::Result<> append_rows(const mvcc::RangeReader& reader, std::size_t bytes, std::string& out) = 0;
   /// Called when all rows have been read.
   virtual void release_pin() = 0;
+  /// The status with which the call ends if the message cannot be completed.
+  virtual net::Status explain(net::Status cause) const { return cause; }
 
  private:
   static constexpr base::Duration kLongest = std::chrono::minutes(5);

@@ -44,7 +44,8 @@ class HubHost : public mvcc::EventLog::Listener, public mvcc::WatchStore {
 
   void on_new_events() override { schedule(); }
   std::int64_t compact_revision() const override;
-  std::optional<base::Bytes> value_at(base::BytesView key, std::int64_t revision) override;
+  std::optional<base::Bytes> value_at(base::BytesView key, std::int64_t revision) override { return read_value(key, revision).value_or(std::nullopt); }
+  base::Result<std::optional<base::Bytes>> read_value(base::BytesView key, std::int64_t revision) override;
   void read_history(std::uint64_t ticket, std::int64_t from, std::size_t bytes) override { history_.ask({this, ticket, from, bytes}); }
 
  private:

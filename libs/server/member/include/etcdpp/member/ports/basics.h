@@ -17,7 +17,7 @@ struct Basics {
   base::Logger& logger;
   /// Here services count what they do.
   MemberMetrics& metrics;
-  /// Here services report that the database cannot be read, which ends the member (is_fatal()).
+  /// Here services report that the database cannot be read, which leads to a repair (Failure::note_failed_read).
   Failure& failure;
 };
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <optional>
+
 #include <etcdpp/auth/logins.h>
 #include <etcdpp/backend/backend.h>
 #include <etcdpp/base/clock.h>
@@ -54,6 +56,8 @@ struct ApplyState : ApplySettings {
   StoredUsers& users;
   /// The operations of the current entry on the store.
   Operations done{};
+  /// Set if the current entry could not read a row that only its answer needs.
+  std::optional<base::Error> failed_read{};
 };
 
 /// The result of applying an entry. A failed request also advances the consistent index.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 
 #include <etcdpp/base/logger.h>
@@ -18,16 +19,17 @@ std::uint64_t quota_cost(const etcdserverpb::TxnRequest& txn);
 /// The limit for the size of the database.
 class Quota {
  public:
-  /// 0 means no limit.
-  explicit Quota(std::uint64_t limit_bytes) : limit_(limit_bytes) {}
+  /// 0 means no limit. There is none either while `waived` is true.
+  explicit Quota(std::uint64_t limit_bytes, const std::atomic<bool>* waived = nullptr) : limit_(limit_bytes), waived_(waived) {}
   bool available(std::uint64_t live_bytes, std::uint64_t cost) const {
-    return limit_ == 0 || cost == 0 || live_bytes + cost < limit_;
+    return limit_ == 0 || cost == 0 || live_bytes + cost < limit_ || (waived_ != nullptr && *waived_);
   }
   /// 0 means no limit.
   std::uint64_t limit_bytes() const { return limit_; }
 
  private:
   std::uint64_t limit_;
+  const std::atomic<bool>* waived_;
 };
 
 /// Logs the current quota, in etcd's words. `configured` is the value of --quota-backend-bytes.
