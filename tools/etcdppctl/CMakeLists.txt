@@ -27,7 +27,7 @@ add_library(etcdpp_ctl STATIC
   undelete/choice.cc undelete/cluster_source.cc undelete/file_sources.cc undelete/objects.cc undelete/order.cc
   undelete/past.cc undelete/plan.cc undelete/report.cc undelete/rounds.cc undelete/target.cc)
 target_sources(etcdpp_ctl PRIVATE
-  commands/cluster/member_repair_command.cc commands/cluster/named_member.cc probes/refill_call.cc session/promotion.cc
+  commands/cluster/member_repair_command.cc commands/cluster/named_member.cc probes/refill_call.cc probes/corrupt_keys_call.cc session/promotion.cc
   commands/locks/candidacy.cc commands/locks/elect_command.cc commands/locks/lock_command.cc
   commands/locks/patient_client.cc
   commands/users/auth_commands.cc commands/users/role_commands.cc commands/users/user_commands.cc

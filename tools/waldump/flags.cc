@@ -20,9 +20,10 @@ Exit codes:
   1  something could not be read, or with --salvage could not be written
   2  the command line is wrong
   3  torn tail: the log ends within a frame, as after a crash; the next start cuts this frame off
-  4  damaged: etcd and etcdpp refuse to start with this log
-  5  hidden data: there is data after the end of the log; etcd starts and loses it
-  6  contradiction: every frame is valid, but records contradict each other
+  4  damaged: etcdpp sets the log aside and repairs itself if it can, and otherwise refuses to start;
+     etcd refuses to start, unless only a seal or the database shows that records are missing
+  5  hidden data: there is unsealed data after the end of the log; etcd and etcdpp start without it
+  6  contradiction: every frame is valid, but records contradict each other; a start may not notice that
   7  --diff: the logs have different entries at the same index
   --salvage exits with 0 when the new log is written, and reports what was lost.
 

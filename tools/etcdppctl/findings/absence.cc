@@ -91,7 +91,8 @@ Finding not_serving(const MemberAnswer& answer, const std::string& why) {
 
 /// Only its /metrics has answered, or it has refused for a reason that is not about access.
 void diagnose_mute_member(const MemberAnswer& answer, Findings& found) {
-  if (answer.diverged() || answer.files_deleted() || answer.metrics.refilling || is_about_access(answer.obstacle))
+  if (answer.diverged() || answer.files_deleted() || answer.metrics.refilling || waits_to_be_refilled(answer) ||
+      is_about_access(answer.obstacle))
     return;
   if (answer.metrics.starting) {
     found.push_back(not_serving(answer, answer.metrics.has_leader ? "it is catching up after its start"

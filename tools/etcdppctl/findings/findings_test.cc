@@ -311,6 +311,15 @@ std::vector<Trouble> troubles_of_data() {
        replacement},
 
       {{"member-damaged"}, [](Report& r) { m(r, 3).metrics.scrub_found_damage = true; }},
+      {{"no-intact-database", "member-damaged", "member-damaged", "member-damaged"},
+       [](Report& r) {
+         for (MemberAnswer& one : r.members) one.metrics.awaits_repair = one.metrics.needs_donor = true;
+       }},
+      {{"member-damaged"},
+       [](Report& r) {
+         only_metrics(m(r, 3), kRefusal);
+         m(r, 3).metrics.starting = m(r, 3).metrics.needs_donor = true;
+       }},
       {{"repair-running"}, [](Report& r) { m(r, 3).metrics.refilling = true, only_metrics(m(r, 3), kNoGrpc); }},
       {{"archive-behind"}, [](Report& r) { m(r, 3).metrics.archive_lag_seconds = 90; }},
       {{"archive-behind"}, [](Report& r) { m(r, 3).metrics.archive_lag_seconds = 9; }},

@@ -73,7 +73,9 @@ void diagnose_leadership(const ClusterReport& report, Findings& found) {
     return;
   }
   // Members without their files do not vote, and have a finding of their own.
-  if (std::ranges::any_of(report.members, &MemberAnswer::files_deleted)) return;
+  if (std::ranges::any_of(report.members, &MemberAnswer::files_deleted) ||
+      std::ranges::any_of(report.members, waits_to_be_refilled))
+    return;
   const auto speaking = static_cast<std::size_t>(std::ranges::count_if(
       report.members, [](const MemberAnswer& answer) { return answer.speaks() && !answer.member.islearner(); }));
   // The others have not been asked, and may have a leader.

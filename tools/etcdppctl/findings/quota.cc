@@ -149,7 +149,7 @@ void diagnose_quota(const ClusterReport& report, Findings& found) {
     found.push_back(growing(report, *first));
   }
   for (const MemberAnswer& answer : report.members)
-    if (answer.status) diagnose_free_pages(report, answer, found);
+    if (answer.status && !answer.metrics.awaits_repair) diagnose_free_pages(report, answer, found);
 }
 
 }  // namespace etcdpp::ctl

@@ -52,6 +52,8 @@ std::string writer_text(const ClusterReport& report);
 std::string lease_holder_text(const ClusterReport& report);
 /// Whether the endpoint is a learner that rejected the login, and no voter could supply a token instead.
 bool is_lone_learner(const EndpointAnswer& answer);
+/// Whether the member cannot start on its files, and has not set them aside yet.
+bool waits_to_be_refilled(const MemberAnswer& answer);
 /// Whether diagnose_access() reports this obstacle.
 bool is_about_access(Obstacle obstacle);
 /// Whether a member reports that nothing listens at this one's peer URL.

@@ -49,6 +49,8 @@ Remedy mildest_remedy(const ClusterReport& report, const MemberAnswer& answer, S
 SpaceVerdict verdict_by(const ClusterReport& report, SpaceTest is_enough) {
   SpaceVerdict verdict;
   for (const MemberAnswer& answer : report.members) {
+    // Such a member has a finding of its own, and `make-room` would not help it.
+    if (answer.metrics.compaction_waits && !report.has_alarm(etcdserverpb::NOSPACE)) continue;
     const Remedy remedy = answer.status ? mildest_remedy(report, answer, is_enough) : Remedy::kNone;
     if (remedy == Remedy::kNone) continue;
     std::vector<const MemberAnswer*>& members = verdict.short_of_space;
@@ -140,7 +142,7 @@ bool disks_refuse_puts(const ClusterReport& report) {
 const MemberAnswer* first_to_fill(const ClusterReport& report) {
   const MemberAnswer* first = nullptr;
   for (const MemberAnswer& answer : report.members) {
-    const std::int64_t seconds = answer.metrics.quota_full_in_seconds;
+    const std::int64_t seconds = answer.metrics.compaction_waits ? 0 : answer.metrics.quota_full_in_seconds;
     if (answer.status && seconds > 0 && (!first || seconds < first->metrics.quota_full_in_seconds)) first = &answer;
   }
   return first;

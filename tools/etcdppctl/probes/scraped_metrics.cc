@@ -28,6 +28,8 @@ constexpr std::pair<std::string_view, bool ScrapedMetrics::*> kSwitches[] = {
     {"etcdpp_state_diverged", &ScrapedMetrics::diverged},
     {"etcdpp_scrub_damaged", &ScrapedMetrics::scrub_found_damage},
     {"etcdpp_repair_waiting", &ScrapedMetrics::awaits_repair},
+    {"etcdpp_repair_needs_donor", &ScrapedMetrics::needs_donor},
+    {"etcdpp_compaction_waiting", &ScrapedMetrics::compaction_waits},
     {"etcdpp_repair_refilling", &ScrapedMetrics::refilling},
     {"etcdpp_data_files_deleted", &ScrapedMetrics::files_deleted},
     {"etcdpp_disk_full", &ScrapedMetrics::disk_full},

@@ -52,6 +52,8 @@ struct ScrapedMetrics {
   bool knows_repairs = false;  ///< `member repair` works for it
   bool scrub_found_damage = false;
   bool awaits_repair = false;  ///< it runs on with damaged files
+  bool needs_donor = false;    ///< only another member's database can repair it
+  bool compaction_waits = false;
   bool refilling = false;
   std::int64_t refilled_bytes = 0;
   std::int64_t last_repair_seconds = 0;  ///< since 1970; 0 if there was none

@@ -32,6 +32,8 @@ struct MemberAnswer : EndpointAnswer {
   /// Of the same revision for all members.
   std::optional<etcdserverpb::HashKVResponse> hash{};
   std::string hash_error{};  ///< why there is none
+  /// The rows of its database that cannot be read (ask_corrupt_keys()).
+  std::optional<etcdserverpb::RangeResponse> corrupt_keys{};
   /// Two answers had the same applied index and revision, so these belong together.
   bool steady = false;
   PeerUrlMatch peer_url_match = PeerUrlMatch::kNotCompared;

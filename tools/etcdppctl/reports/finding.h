@@ -39,6 +39,7 @@ inline constexpr auto kFindingIds = std::to_array<std::string_view>({
     "disk-full",
     "disk-stalls",
     "writes-stalled",
+    "no-intact-database",
     "member-damaged",
     "repair-running",
     "few-descriptors",

@@ -14,7 +14,8 @@ inline std::string runbook_of(FindingId id) {
   const auto is_one_of = [id](std::initializer_list<FindingId> ids) { return std::ranges::find(ids, id) != ids.end(); };
   if (is_one_of({"files-deleted"})) return "docs/runbooks/deleted-data-directory.md";
   if (is_one_of({"no-majority", "no-leader"})) return "docs/runbooks/quorum-loss.md";
-  if (is_one_of({"member-damaged", "repair-running", "keys-differ", "keys-undecided", "alarm-corrupt"}))
+  if (is_one_of(
+          {"no-intact-database", "member-damaged", "repair-running", "keys-differ", "keys-undecided", "alarm-corrupt"}))
     return "docs/runbooks/data-corruption.md";
   if (is_one_of({"quota-history", "quota-keys", "quota-unexplained", "quota-differs", "quota-free-pages", "fragmented",
                  "alarm-left", "disk-full", "puts-refused", "quota-growth", "quota-leases", "quota-users"}))

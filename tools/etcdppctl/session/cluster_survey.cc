@@ -12,6 +12,8 @@
 #include "findings/findings.h"
 #include "findings/space.h"
 #include "printed_command.h"
+#include "probes/corrupt_keys_call.h"
+#include "probes/metrics_page.h"
 #include "probes/progress.h"
 #include "probes/usage_call.h"
 #include "session.h"
@@ -96,6 +98,15 @@ std::string try_read(client::Client& client, client::CallOptions how) {
   const auto read = client.range(request, how);
   if (read || obstacle_of_refusal(read.error()) != Obstacle::kRefusal || read.error().context == "etcdserver: corrupt cluster") return {};
   return words_of_error(read.error());
+}
+
+/// The question for a hash may just have shown the member its corruption, so its metrics are read again.
+void ask_about_corruption(MemberAnswer& answer, client::Client& client, client::CallOptions how) {
+  if (!answer.metrics.awaits_repair && !answer.hash_error.contains(base::wire_texts::kCorruptRead)) return;
+  answer.metrics.awaits_repair = true;
+  answer.corrupt_keys = ask_corrupt_keys(client, limit_of(how));
+  ScrapedMetrics now = parse_member_metrics(fetch_metrics(answer.endpoint, client.options().tls, limit_of(how)).text);
+  if (now.id == answer.member.id()) answer.metrics = std::move(now);
 }
 
 /// Whether the report shows what an election, a start or a stop causes for a moment.
@@ -233,10 +244,12 @@ void ClusterSurvey::look_closer(ClusterReport& report, client::CallOptions how) 
     threads.emplace_back([&, &client = *lines_.at(answer.url).client] {
       if (answer.status->leader() != 0 && !answer.diverged()) answer.read_error = try_read(client, how);
       if (!affordable) answer.hash_error = "a database is larger than " + size_text(kLargestHashed);
-      if (!compares || !affordable) return;
-      // A compaction may have removed that revision meanwhile.
-      if (auto hashed = client.hash_kv(hash, how)) answer.hash = std::move(*hashed);
-      else answer.hash_error = answer.title() + " has not told its hash (" + words_of_error(hashed.error()) + ")";
+      if (compares && affordable) {
+        // A compaction may have removed that revision meanwhile.
+        if (auto hashed = client.hash_kv(hash, how)) answer.hash = std::move(*hashed);
+        else answer.hash_error = answer.title() + " has not told its hash (" + words_of_error(hashed.error()) + ")";
+      }
+      ask_about_corruption(answer, client, how);
     });
   }
 }

@@ -64,7 +64,8 @@ Command member_repair_command() {
       .arguments = "<name or member id>",
       .details =
           "Replaces the data of a member whose keys differ from those of the majority with a copy from the leader.\n"
-          "The member compares its HashKV with those of the others, and refuses unless a majority agrees against it.\n"
+          "The member compares its keys and revisions with those of the others, and refuses unless a majority agrees "
+          "against it.\n"
           "It keeps its id, and its old files stay in member/damaged-TIME. With authentication on, this needs root.",
       .examples = "$ etcdppctl member repair m3",
       .flags = {},

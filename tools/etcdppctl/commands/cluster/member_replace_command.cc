@@ -54,7 +54,7 @@ Outcome<> run_replace(Session& session) {
   auto added = add_again(**client, session, *report, member);
   if (!added) return std::unexpected(added.error());
   if (auto printed = session.printer->member_add({.name = member.name(), .peer_urls = urls_text(member), .response = std::move(*added)}); !printed) return printed;
-  session.io.err << "Remove the old data directory of " << member.name() << ", and start it with these settings.\n";
+  session.io.err << "Move the old data directory of " << member.name() << " aside, and start it with these settings.\n";
   return {};
 }
 
