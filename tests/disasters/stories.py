@@ -71,13 +71,14 @@ def member_under_a_floor(world):
     """Only the files that it has set aside have the last writes."""
     if world.site.etcd:
         return []
-    behind, damaged, _ = world.cluster.members.values()
+    behind, damaged, donor = world.cluster.members.values()
     lag(world, behind.name)
     world.stop_all()
     files.lose_database(damaged.path, world.rng)
     first_state = next(record for record in files.records(damaged.path) if record.type == files.STATE)
     files.change_log(damaged.path, world.rng, first_state)
-    world.start(behind.name)
+    world.start(behind.name, campaigns=False)
+    world.start(donor.name, campaigns=False)
     world.start(damaged.name)
     if not any("is refilling" in world.log_of(damaged.name).read_text() for _ in attempts()):
         raise Wrong("a damaged member is not refilled", world.log_of(damaged.name).read_text()[-1500:])

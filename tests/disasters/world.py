@@ -172,7 +172,7 @@ class World:
             "--initial-cluster=" + ",".join(f"{each}={url}" for each, url in urls.items()),
         ]
 
-    def start(self, name, *flags):
+    def start(self, name, *flags, campaigns=True):
         client = f"http://127.0.0.1:{self.site.client_ports[name]}"
         command = [
             *(self.site.etcd or "etcdppd", *self.identity(name), *flags),
@@ -180,8 +180,11 @@ class World:
             f"--listen-peer-urls=http://127.0.0.1:{self.site.peer_ports[name][1]}",
             *("--snapshot-count=5", f"--snapshot-catchup-entries={self.catch_up}"),
         ]
+        env = self.site.env
+        if not campaigns:
+            env = env | {"ETCD_ELECTION_TIMEOUT": "50000", "ETCD_INITIAL_ELECTION_TICK_ADVANCE": "false"}
         with self.log_of(name).open("ab") as log:
-            self.running[name] = process = subprocess.Popen(command, stdout=log, stderr=log, env=self.site.env)
+            self.running[name] = process = subprocess.Popen(command, stdout=log, stderr=log, env=env)
         # A new member asks the others before it answers them. Two that start together would wait for each other.
         for _ in attempts():
             if process.poll() is not None or files.has_state(self.cluster.members[name].path):

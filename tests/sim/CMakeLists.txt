@@ -4,7 +4,9 @@ add_executable(etcdpp_sim
   checkers/queues.cc checkers/reads.cc checkers/state.cc checkers/state_sums.cc checkers/watches.cc
   clients.cc cluster.cc disk.cc durable_log.cc faults.cc log_damage.cc machine.cc main.cc members_by_log.cc model.cc network.cc operator.cc reduction.cc replay.cc simulation.cc snapshot_port.cc system_calls.cc tuning.cc
   watchers.cc failover.cc process_ends.cc member_settings.cc state_watches.cc users.cc checkers/users.cc
-  file_damage.cc ledger.cc repairs.cc replacement.cc combined/combined_faults.cc combined/damaged_member.cc checkers/admission.cc)
+  file_damage.cc ledger.cc repairs.cc replacement.cc combined/combined_faults.cc combined/damaged_member.cc checkers/admission.cc lost_quorum.cc)
+# A run that loses its quorum ends with `etcdppctl recover`.
+add_dependencies(etcdpp_sim etcdppctl)
 target_link_libraries(etcdpp_sim PRIVATE etcdpp_options etcdpp_member_with_bugs etcdpp_datadir_with_bugs etcdpp_state_with_bugs
   etcdpp_raft_with_bugs etcdpp_wal_with_bugs etcdpp_test_support etcdpp::server fmt::fmt ${CMAKE_DL_LIBS})
 target_include_directories(etcdpp_sim PRIVATE .)
@@ -54,7 +56,7 @@ foreach(bug no-floor refill-in-same-term campaign-under-floor floor-dropped-earl
 endforeach()
 add_test(NAME sim_combined COMMAND etcdpp_sim --combined --seeds 50 WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
 set_tests_properties(sim_combined PROPERTIES LABELS sim TIMEOUT 600)
-foreach(bug lost-floor forgotten-loss dying-donor)
+foreach(bug lost-floor forgotten-loss lagging-donor dying-donor)
   add_test(NAME sim_combined_finds_${bug} COMMAND etcdpp_sim --combined --seeds 1000 --verify-every 0 --bug ${bug} WORKING_DIRECTORY "${CMAKE_SOURCE_DIR}")
   set_tests_properties(sim_combined_finds_${bug} PROPERTIES LABELS sim TIMEOUT 600)
 endforeach()

@@ -23,6 +23,7 @@ enum class Bug {
   kSameIdAfterWipe,   ///< a member whose directory was emptied returns under its old id
   kLostFloor,         ///< only the data disk records that the WAL is incomplete
   kForgottenLoss,     ///< a member that notices lost entries does not record that
+  kLaggingDonor,      ///< a member sets its files aside for a donor that nobody can elect
   kDyingDonor,        ///< a donor is not verified, and corruption in a transfer ends its process
 };
 
@@ -35,7 +36,7 @@ struct NamedBug {
   wal::KnownBug in_wal = wal::KnownBug::kNoBug;
 };
 
-inline constexpr std::array<NamedBug, 27> kNamedBugs = {{
+inline constexpr std::array<NamedBug, 28> kNamedBugs = {{
     {"unsynced-log", Bug::kUnsyncedLog},
     {"unsynced-database", Bug::kUnsyncedDatabase},
     {"unsynced-names", Bug::kUnsyncedNames},
@@ -62,6 +63,7 @@ inline constexpr std::array<NamedBug, 27> kNamedBugs = {{
     {"same-id-after-wipe", Bug::kSameIdAfterWipe},
     {"lost-floor", Bug::kLostFloor},
     {"forgotten-loss", Bug::kForgottenLoss},
+    {"lagging-donor", Bug::kLaggingDonor},
     {"dying-donor", Bug::kDyingDonor},
 }};
 

@@ -9,6 +9,7 @@
 #include <ranges>
 
 #include "checkers/checkers.h"
+#include "lost_quorum.h"
 #include "member_settings.h"
 #include "replay.h"
 #include "state_watches.h"
@@ -241,7 +242,9 @@ Outcome Cluster::run() {
            {"rewritten logs", world_.repairs.rewritten_logs},
            {"refills", world_.repairs.refills},
            {"new ids", world_.repairs.new_ids},
-           {"runs that wait for an operator", repaired || !world_.violations.empty() ? 0U : 1U}}};
+           {"runs that wait for an operator", repaired || !world_.violations.empty() ? 0U : 1U},
+           {"of them recovered whole", world_.repairs.recovered},
+           {"of them lost by a majority", world_.repairs.lost_by_majority}}};
 }
 
 std::string Cluster::unsettled() {
@@ -360,7 +363,11 @@ void Cluster::check(bool settled) {
   check_reads(*replay, history, report);
   check_watches(*replay, history, report);
   for (const LeaseEnd& end : history.lease_ends) check_lease_end(end, history, report);
-  if (!settled) return;
+  if (!settled) {
+    const bool has_quorum = std::ranges::any_of(machines_, [](const auto& machine) { return machine->running() && machine->member().state().is_leader(); });
+    if (!has_quorum && world_.violations.empty()) judge_lost_quorum(world_, operator_.voters(), *replay, options_.directory);
+    return;
+  }
   for (const auto& machine : machines_) {
     const auto log = machine->read_log();
     // Damage may remain in a part of the log that the member does not need.

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <utility>
 
+#include <etcdpp/peering/repair_rules.h>
 #include <etcdpp/raft/errc.h>
 #include <etcdpp/repair/known_loss.h>
 
@@ -109,8 +110,9 @@ base::Result<> Repairs::follow(const server::RepairPlan& plan) {
     leaving_ = plan;
     return {};
   }
-  if (action == kRefill && !(hooks ? hooks->has_donor(plan) : a_sound_member_runs()))
-    return waits_for("a sound member");
+  if (action == kRefill && !has_donor(plan)) return waits_for("a sound member");
+  if (action == kRefill && !could_elect(plan))
+    world_.violate(options_.config.name + " sets its files aside, although no leader can be elected afterwards");
   ETCDPP_TRY(server::carry_out(options_, plan));
   files_.forget();
   RepairCounts& counts = world_.repairs;
@@ -120,10 +122,45 @@ base::Result<> Repairs::follow(const server::RepairPlan& plan) {
   return {};
 }
 
-bool Repairs::a_sound_member_runs() const {
-  return std::ranges::any_of(world_.machines, [](Machine* machine) {
-    return machine->running() && !machine->member().raft_loop().raft().floor();
+bool Repairs::has_donor(const server::RepairPlan& plan) const {
+  std::vector<server::PeerHealth> peers;
+  for (Machine* other : world_.machines) {
+    if (!other->running() || other->member().state().learner || other->repairs().rolled_back()) continue;
+    peers.push_back(hooks ? other->repairs().hooks->health(false) : server::health_of(other->member()));
+  }
+  const raft::Floor floor = bug_ == Bug::kLaggingDonor ? raft::Floor() : plan.decision.floor;
+  return server::choose_donor(peers, plan.promises.member_id, floor) != nullptr;
+}
+
+bool Repairs::could_elect(const server::RepairPlan& plan) const {
+  const auto votes = [this](raft::NodeId id) {
+    return std::ranges::any_of(world_.machines, [id](Machine* other) {
+      return other->running() && other->id() == id && !other->member().state().refilling;
+    });
+  };
+  return std::ranges::any_of(world_.machines, [&](Machine* candidate) {
+    if (!candidate->running()) return false;
+    const auto [term, index] = candidate->member().raft_loop().raft().last_entry();
+    const std::vector<raft::NodeId> voters = candidate->member().facts()->membership.conf_state().voters;
+    return plan.decision.floor.reached_by(term, index) || std::ranges::count_if(voters, votes) > std::ssize(voters) / 2;
   });
+}
+
+bool Repairs::has_lost_entries() const {
+  if (replacement_ || rolled_back()) return true;
+  bool lost = false;
+  disk_.observe([&](base::Env& env) {
+    const auto promises = repair::read_promises(env, options_.config.data_dir);
+    const server::RepairOptions looking{options_.config, env, options_.clock, options_.logger,
+                                        options_.wal_segment_size};
+    // Only a whole WAL allows a replay.
+    const auto replays = [&] {
+      const repair::Finding finding{repair::Finding::Kind::kDatabase};
+      return server::plan_repair(looking, finding).decision.action == repair::Action::kReplay;
+    };
+    lost = (promises && *promises && (*promises)->floor) || (damaged_ && !replays());
+  });
+  return lost;
 }
 
 void Repairs::ask_for_new_id() {

@@ -42,7 +42,6 @@ class Repairs {
   /// Set by runs in which members are damaged while they serve, and coordinate their repairs (combined/).
   struct Hooks {
     std::function<void()> before_start;
-    std::function<bool(const server::RepairPlan&)> has_donor;
     std::function<bool()> may_send_snapshot;
     std::function<server::PeerHealth(bool verify)> health;
   };
@@ -72,6 +71,8 @@ class Repairs {
   bool damaged() const { return damaged_ || awaits_id(); }
   /// The member runs on an older directory, and has not noticed. Its promises would be void, so nobody hears it.
   bool rolled_back() const { return rolled_back_at_.has_value(); }
+  /// Damage has hit its WAL, or a database that its WAL cannot rebuild, and it has not caught up since.
+  bool has_lost_entries() const;
   const FileDamage& files() const { return files_; }
   /// Whether nothing is left to damage or to replace.
   bool idle() const { return blows_.empty() && !rolled_back() && !replacement_; }
@@ -80,7 +81,9 @@ class Repairs {
   void strike(const Blow& blow);
   /// An error means that the member stays down for now.
   base::Result<> follow(const server::RepairPlan& plan);
-  bool a_sound_member_runs() const;
+  bool has_donor(const server::RepairPlan& plan) const;
+  /// The simulator's own answer to the question that server::choose_donor() decides.
+  bool could_elect(const server::RepairPlan& plan) const;
   void ask_for_new_id();
   void keep_asking(std::uint64_t replacement);
   bool awaits_id() const { return replacement_ && replacement_->request().new_id == raft::kNone; }

@@ -24,6 +24,9 @@ struct RepairCounts {
   std::uint64_t rewritten_logs = 0;
   std::uint64_t refills = 0;
   std::uint64_t new_ids = 0;
+  /// The verdicts of judge_lost_quorum().
+  std::uint64_t recovered = 0;
+  std::uint64_t lost_by_majority = 0;
 };
 
 /// What the machines of a run share, and what observers know about all of them.

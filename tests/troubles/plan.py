@@ -6,6 +6,7 @@ import random
 import of_access  # noqa: F401
 import of_certificates  # noqa: F401
 import of_clients  # noqa: F401
+import of_corruption  # noqa: F401
 import of_disks  # noqa: F401
 import of_members  # noqa: F401
 import of_networks  # noqa: F401

@@ -252,13 +252,14 @@ func TestTwoDamagedMembersDoNotForget(t *testing.T) {
 	for _, m := range c.Members {
 		m.Launch()
 	}
-	// They ask it for a refill, and refuse it their votes.
-	for strings.Count(d.logOf(behind)[logged:], "received MsgPreVoteResp rejection") < 4 {
+	// They wait for another donor, and do not vote for this one.
+	waits := func(i int) bool { return strings.Contains(d.logOf(damaged[i]), "waits for a healthy member") }
+	for !waits(0) || !waits(1) || strings.Count(d.logOf(behind)[logged:], "became pre-candidate") < 4 {
 		if strings.Contains(d.logOf(behind)[logged:], "elected leader") {
 			t.Fatalf("there is a leader, although no member has the acknowledged write:\n%s", behind.Log())
 		}
 		if ctx.Err() != nil {
-			t.Fatalf("the damaged members do not answer its campaigns:\n%s", damaged[0].Log())
+			t.Fatalf("the damaged members do not wait for a donor:\n%s", damaged[0].Log())
 		}
 		time.Sleep(50 * time.Millisecond)
 	}

@@ -14,7 +14,7 @@ import subprocess
 from etcd_tools import etcd_tools
 from lagging_cluster import FENCE, KEYS, LaggingCluster
 from member import check, wait_until
-from repairing import database, put, refusal, segment, spoil
+from repairing import PATIENT, database, put, refusal, segment, spoil
 from robustness import CTL, SERVER, run, skip
 
 OLD = os.environ.get("OLD_ETCDPPD")
@@ -106,6 +106,10 @@ def under_a_floor():
         cluster.stop("m2", "m1")
         spoil(database(cluster.directory("m2")), KEYS[1])
         spoil(segment(cluster.path("m2-wal")), KEYS[1])
+        cluster.start("m1", PATIENT)
+        cluster.start("m2", server=OLD)
+        cluster.await_line("m2", "now serving peer")
+        cluster.stop("m1", "m2", kill=True)
         cluster.start("m3")
         for program in (OLD, SERVER):
             # Release 9df2d3d9 writes the same files, but no fence.
@@ -139,8 +143,9 @@ def before_the_repair():
             cluster.refuses("a new data disk", FENCE)
         database(cluster.directory("m2")).unlink()
         cluster.start("m3")
+        cluster.await_line("m3", "now serving peer")
         member = cluster.start("m2")
-        wait_until("it refuses its vote", lambda: "rejected MsgPreVote" in member.log(), detail=member.log)
+        wait_until("it knows that m3 lags", lambda: "all entries of this member" in member.log(), detail=member.log)
         cluster.serve("m1")
         cluster.await_serving("m2", "m3")
         cluster.have("after the refill", KEYS)

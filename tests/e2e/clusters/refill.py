@@ -15,7 +15,7 @@ import subprocess
 from etcd_tools import etcd_tools
 from member import check, check_equal, wait_until
 from members import Members, metric
-from repairing import database, has_keys, lose_log, put, refusal, reports, segment, set_aside, spoil
+from repairing import PATIENT, database, has_keys, lose_log, put, refusal, reports, segment, set_aside, spoil
 from robustness import CTL, SERVER, run, skip
 
 KEYS = [f"key{n:02}" for n in range(12)]
@@ -93,6 +93,10 @@ def under_a_floor():
         member = members.restart("m3")
         wait_until("it waits", lambda: "waits for a healthy member" in member.log(), detail=member.log)
         check("the files stay meanwhile", not set_aside(directory))
+        # This one has every key, but ends before it campaigns.
+        donor = members.restart("m2", PATIENT)
+        wait_until("the refill begins", lambda: set_aside(directory), detail=member.log)
+        donor.end()
         # This one lacks the last key, so it must not get the vote.
         members.restart("m1")
         wait_until("it refuses its vote", lambda: "rejected MsgPreVote" in member.log(), detail=member.log)

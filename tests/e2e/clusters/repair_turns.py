@@ -110,7 +110,7 @@ def two_voters():
         cluster.start("m2")
         cluster.await_line("m2", "serving peer traffic")
         cluster.start("m1")
-        cluster.await_line("m1", "the only other voter lacks entries of this member")
+        cluster.await_line("m1", "none is known to have all entries of this member")
         check_equal("it has kept its files", set_aside(directory), [])
 
 

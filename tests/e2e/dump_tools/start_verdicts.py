@@ -18,7 +18,7 @@ from pathlib import Path
 from logged_in import b64
 from member import ENV, Member, check, check_equal, end, wait_until
 from members import Members
-from repairing import segment
+from repairing import PATIENT, segment
 from ui_page import Ui, dump
 
 parser = argparse.ArgumentParser()
@@ -137,7 +137,7 @@ def check_report(what, directory):
 
 
 def check_refill():
-    """Without m2, nobody can be elected, so m1 stays under its floor."""
+    """Nobody campaigns, so m1 stays under its floor."""
     with Members(CTL, SERVER) as members:
         directory = Path(members.directory("m1"))
         members.all["m2"].end()
@@ -145,6 +145,9 @@ def check_refill():
         members.all["m1"].end()
         shutil.rmtree(directory / "member/wal")
         check("a refill is foreseen", "refilled by the leader" in (said := run("mvccdump", directory).stderr), said)
+        members.all["m3"].end()
+        for name in ("m2", "m3"):
+            members.restart(name, PATIENT)
         refilling = members.restart("m1")
         wait_until("the refill begins", lambda: "repairs itself" in refilling.log(), detail=refilling.log)
         wait_until("the member runs", lambda: "now serving peer" in refilling.log(), detail=refilling.log)

@@ -9,6 +9,8 @@ from local_cluster import text
 from member import check, wait_until
 
 VALUE = "BALANCE=1000"
+# Such a member could be elected, but does not campaign while a test looks at another one.
+PATIENT = {"--election-timeout": 50_000, "--initial-election-tick-advance": "false"}
 
 
 def put(member, *keys):

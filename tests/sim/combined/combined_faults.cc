@@ -11,6 +11,7 @@
 
 #include "checkers/checkers.h"
 #include "damaged_member.h"
+#include "lost_quorum.h"
 #include "operator.h"
 #include "replay.h"
 
@@ -79,7 +80,8 @@ class CombinedFaults {
              {"new ids", counts.new_ids},
              {"runs that wait for an operator", recovered ? 0U : 1U},
              {"of them without a quorum", lost_quorum_ ? 1U : 0U},
-             {"of those by a loss during a chosen repair", lost_quorum_ && choosers() != 0 ? 1U : 0U}}};
+             {"of those recovered whole", counts.recovered},
+             {"of those lost by a majority", counts.lost_by_majority}}};
   }
 
  private:
@@ -278,6 +280,7 @@ class CombinedFaults {
     check_reads(*replay, world_.history, report);
     for (const DamagedMember& member : members_)
       if (is_current(member)) check_state(member.machine().member(), *replay, report);
+    if (lost_quorum_ && world_.violations.empty()) judge_lost_quorum(world_, voters_, *replay, directory_);
   }
 
   const std::string directory_;

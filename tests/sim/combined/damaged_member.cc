@@ -62,7 +62,6 @@ DamagedMember::DamagedMember(World& world, std::size_t number, std::uint64_t see
     : world_(world), number_(number), machine_(*world.machines[number]), random_(seed), bug_(bug) {
   machine_.repairs().hooks = Repairs::Hooks{
       .before_start = [this] { before_start(); },
-      .has_donor = [this](const server::RepairPlan& planned) { return has_donor(planned); },
       .may_send_snapshot = [this] { return may_send_snapshot(); },
       .health = [this](bool verify) { return health(verify); },
   };
@@ -184,13 +183,6 @@ server::PeerHealth DamagedMember::health(bool verify) {
   own.details->verified = world_.agenda.now() < monitor_.verified_until;
   own.details->claims_turn = monitor_.turn.claim;
   return own;
-}
-
-bool DamagedMember::has_donor(const server::RepairPlan& plan) const {
-  std::vector<server::PeerHealth> peers;
-  for (Machine* other : world_.machines)
-    if (other->running() && !other->member().state().learner) peers.push_back(other->repairs().hooks->health(false));
-  return server::choose_donor(peers, plan.promises.member_id, plan.decision.floor) != nullptr;
 }
 
 void DamagedMember::plan() {

@@ -60,7 +60,6 @@ class DamagedMember {
   void force_out();
   bool may_send_snapshot();
   server::PeerHealth health(bool verify);
-  bool has_donor(const server::RepairPlan& plan) const;
   void plan();
   void poll();
   void decide(const server::RepairSituation& situation);
