@@ -1,4 +1,4 @@
-// Any bytes as a configuration file are read, or refused with a reason.
+// Any bytes as a configuration file are read, or refused with a reason. The same holds for a time.
 
 #include <cstdint>
 #include <cstdlib>
@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include <etcdpp/config/typed_time.h>
 
 #include <config_file.h>
 
@@ -20,5 +22,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto rotation = etcdpp::config::parse_log_rotation(text); rotation && rotation->max_size_bytes == 0)
     std::abort();
   if (!read && read.error().context.empty()) std::abort();
+  if (const auto time = etcdpp::config::parse_time("--since", text, 0); !time && time.error().context.empty())
+    std::abort();
   return 0;
 }

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <ostream>
 
+#include <etcdpp/config/typed_path.h>
+
 #include "cli/globals.h"
 #include "commands/cluster/cluster_commands.h"
 #include "commands/files/file_commands.h"
@@ -83,6 +85,13 @@ Command file_tree() {
   return root;
 }
 
+void warn_of_tildes(const Flags& flags, std::ostream& err) {
+  for (const Flags::Flag& flag : flags.all())
+    for (const std::string& value : flag.spec.kind == FlagKind::kList ? flag.items : std::vector{flag.value})
+      if (const auto reason = config::unexpanded_tilde(flag.spec.name, value))
+        err << "Warning: --" << flag.spec.name << ": " << *reason << ".\n";
+}
+
 }  // namespace
 
 const Command& root_command(std::string_view program) {
@@ -118,6 +127,7 @@ int run(const std::string& program, const std::vector<std::string>& arguments, I
     if (auto done = apply_environment(flags, environ, found->command().name == std::string_view("watch"), io.err);
         !done)
       return report(done.error());
+  warn_of_tildes(flags, io.err);
   auto printer = make_printer(flags.text("write-out"),
                               {.out = io.out, .err = io.err, .hex = flags.boolean("hex"), .color = io.terminal});
   Session session(io, program, *found, flags, std::move(printer));

@@ -236,14 +236,22 @@ void find_unread_keys(const YamlValue& map, const std::string& section, std::vec
   }
 }
 
-/// Nobody who writes `wal-archive-interval: 60` wants 60 ns, and a bucket charges for each request.
-void read_small_interval_as_seconds(const YamlValue& root, Config& config, std::vector<IdleSetting>& idle) {
-  const auto nodes = root.find("wal-archive-interval");
-  base::Duration& interval = config.wal_archive_interval;
-  if (nodes.empty() || nodes.back()->kind != Kind::kInteger || interval <= base::Duration::zero() || interval >= milliseconds(1)) return;
-  idle.push_back({"wal-archive-interval", "as nanoseconds it would be less than a millisecond; write " + nodes.back()->value + "s",
-                  "a number without a unit is read as seconds"});
-  interval = std::chrono::seconds(interval.count());
+/// Nobody who writes `wal-archive-interval: 60` or `scrub-interval: 3600` wants nanoseconds.
+void read_small_intervals_as_seconds(const YamlValue& root, Config& config, std::vector<IdleSetting>& idle) {
+  for (const Flag& flag : flag_table()) {
+    const Field field = flag.field(config);
+    const auto nodes = root.find(flag.name);
+    if (!flag.is_extension() || !std::holds_alternative<base::Duration*>(field) || nodes.empty() || nodes.back()->kind != Kind::kInteger) continue;
+    base::Duration& interval = *std::get<base::Duration*>(field);
+    const std::string name(flag.name), in_seconds = nodes.back()->value + "s";
+    if (interval > base::Duration::zero() && interval < milliseconds(1)) {
+      idle.push_back({name, "as nanoseconds it would be less than a millisecond; write " + in_seconds, "a number without a unit is read as seconds"});
+      interval = std::chrono::seconds(interval.count());
+    } else if (interval > base::Duration::zero() && interval < milliseconds(100)) {
+      // As seconds, this would be between 11 days and 3 years.
+      idle.push_back({name, "it is read as nanoseconds, which makes " + go_duration(interval) + "; for seconds, write " + in_seconds, kMisleadingSetting});
+    }
+  }
 }
 
 }  // namespace
@@ -252,7 +260,7 @@ base::Result<> read_config_file(std::string_view text, Config& config, std::vect
                                 std::vector<IdleSetting>& idle) {
   ETCDPP_ASSIGN(const YamlValue::Pointer root, parse_yaml(text));
   ETCDPP_TRY(read_document(*root, config));
-  read_small_interval_as_seconds(*root, config, idle);
+  read_small_intervals_as_seconds(*root, config, idle);
   read_old_keys(*root, old);
   find_unread_keys(*root, "", idle);
   for (const Flag& flag : flag_table()) {

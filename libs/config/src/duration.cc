@@ -2,12 +2,12 @@
 #include <etcdpp/config/duration.h>
 
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <limits>
 #include <utility>
 
 #include <etcdpp/config/errc.h>
+#include <etcdpp/config/typed_time.h>
 
 #include "go_syntax.h"
 
@@ -47,7 +47,9 @@ std::string go_duration(base::Duration d) {
   return text + decimal(ns % (60 * kSecond), kSecond) + "s";
 }
 
-base::Result<base::Duration> parse_go_duration(std::string_view text) {
+namespace {
+
+base::Result<base::Duration> read_duration(std::string_view text, bool with_days) {
   static constexpr std::array<std::pair<std::string_view, std::uint64_t>, 8> kUnits{{{"ns", 1},
                                                                                     {"us", kMicrosecond},
                                                                                     {"µs", kMicrosecond},
@@ -93,7 +95,7 @@ base::Result<base::Duration> parse_go_duration(std::string_view text) {
     const std::size_t unit_length = std::min(rest.find_first_of(".0123456789"), rest.size());
     const std::string_view unit = rest.substr(0, unit_length);
     if (unit.empty()) return refuse("missing unit in");
-    std::uint64_t factor = 0;
+    std::uint64_t factor = with_days && unit == "d" ? 86400 * kSecond : 0;
     for (const auto& [name, size] : kUnits) {
       if (name == unit) factor = size;
     }
@@ -106,13 +108,19 @@ base::Result<base::Duration> parse_go_duration(std::string_view text) {
   return base::Duration(negative ? -ns : ns);
 }
 
+}  // namespace
+
+base::Result<base::Duration> parse_go_duration(std::string_view text) { return read_duration(text, false); }
+
+base::Result<base::Duration> parse_duration(std::string_view text) {
+  auto parsed = read_duration(text, true);
+  if (!parsed) parsed.error().context += "; write a duration such as 90s, 36h or 7d";
+  return parsed;
+}
+
 std::optional<base::Duration> parse_days(std::string_view text) {
-  if (text.find_first_of("+-") != std::string_view::npos) return std::nullopt;
-  std::uint16_t days = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), days);
-  const bool has_days = error == std::errc() && end != text.end() && *end == 'd';
-  const auto parsed = parse_go_duration(has_days ? std::to_string(24 * days) + "h" + std::string(end + 1, text.end()) : std::string(text));
-  return parsed ? std::optional(*parsed) : std::nullopt;
+  const auto parsed = parse_duration(text);
+  return parsed && !text.starts_with('+') && !text.starts_with('-') ? std::optional(*parsed) : std::nullopt;
 }
 
 }  // namespace etcdpp::config

@@ -6,6 +6,7 @@
 #include <etcdpp/base/go_quote.h>
 #include <etcdpp/config/duration.h>
 #include <etcdpp/config/errc.h>
+#include <etcdpp/config/typed_time.h>
 
 #include "go_syntax.h"
 
@@ -387,8 +388,8 @@ std::optional<std::string> set_flag(const Flag& flag, Config& config, std::strin
             return std::nullopt;
           },
           [&](base::Duration* d) -> std::optional<std::string> {
-            const auto value = parse_go_duration(text);
-            if (!value) return "parse error";
+            const auto value = flag.is_extension() ? parse_duration(text) : parse_go_duration(text);
+            if (!value) return flag.is_extension() ? value.error().context : "parse error";
             *d = *value;
             return std::nullopt;
           },

@@ -9,6 +9,7 @@
 #include <etcdpp/base/url_passwords.h>
 #include <etcdpp/config/errc.h>
 #include <etcdpp/config/secrets.h>
+#include <etcdpp/config/typed_path.h>
 
 #include "config_file.h"
 #include "flag_table.h"
@@ -264,6 +265,7 @@ class Parser {
     const std::set<std::string> flags = std::exchange(given_, {});
     result_.config.config_file = path;
     old_.clear();
+    if (auto reason = unexpanded_tilde("config-file", path)) idle_.push_back({"--config-file", *std::move(reason), kMisleadingSetting});
     auto text = file_text(path);
     if (!text) return refused(text.error().context);
     if (auto read = read_config_file(*text, result_.config, old_, given_, idle_); !read) {
@@ -324,6 +326,7 @@ class Parser {
 
   void finish() {
     Config& config = result_.config;
+    std::ranges::move(misleading_settings(config), std::back_inserter(idle_));
     if (config.listen_client_http_urls.empty()) {
       log(LogLevel::kWarn, "Running http and grpc server on single port. This is not recommended for production.", {});
     }

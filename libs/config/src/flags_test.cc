@@ -395,13 +395,20 @@ TEST_CASE("flags: our own keys in the file take the syntax of their flags") {
   }
 }
 
-TEST_CASE("flags: a bare archive interval is in nanoseconds, or in seconds if that is less than a millisecond") {
+TEST_CASE("flags: a bare interval of ours is in nanoseconds, or in seconds if that is less than a millisecond") {
   using namespace std::chrono_literals;
   const auto check = [](const std::string& value, base::Duration expected, bool warns) {
-    const CommandLine line = parse_file("wal-archive: a\nwal-archive-interval: " + value);
-    CHECK(line.config.wal_archive_interval.count() == expected.count());
-    CHECK(has_line(line, base::LogLevel::kWarn, "a number without a unit is read as seconds") == warns);
+    for (const std::string key : {"wal-archive-interval", "scrub-interval", "self-repair-interval", "shadow-compare-interval"}) {
+      const CommandLine line = parse_file("wal-archive: a\n" + key + ": " + value);
+      CHECK(flag_text(*find_flag(key), line.config) == go_duration(expected));
+      CHECK(has_line(line, base::LogLevel::kWarn, "a number without a unit is read as seconds") == warns);
+      CHECK(has_line(line, base::LogLevel::kWarn, "a setting does not mean what it seems to say") == (expected == 1ms));
+    }
   };
+  CHECK(parse_file("grpc-keepalive-interval: 60").config.grpc_keepalive_interval == 60ns);
+  CHECK(refusal(parse_file("wal-archive-retention: 7")).contains("a duration such as 7d"));
+  CHECK(parse_file("wal-archive-retention: 0").run);
+  check("7d", 168h, false);
   check("0", 0s, false);
   check("60", 60s, true);
   check("999999", 999999s, true);

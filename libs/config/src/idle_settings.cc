@@ -2,8 +2,10 @@
 
 #include <initializer_list>
 #include <string_view>
+#include <utility>
 
 #include <etcdpp/config/source_address.h>
+#include <etcdpp/config/typed_path.h>
 
 #include "flag_table.h"
 
@@ -111,6 +113,31 @@ std::vector<IdleSetting> idle_settings(const Config& config, const std::set<std:
   add_replaced_values(config, idle);
   add_dependent_settings(config, idle);
   return idle.take();
+}
+
+std::vector<IdleSetting> misleading_settings(const Config& config) {
+  std::vector<IdleSetting> found;
+  const auto add = [&found](std::string_view flag, std::string reason) {
+    found.push_back({"--" + std::string(flag), std::move(reason), kMisleadingSetting});
+  };
+  const std::string& retention = config.auto_compaction_retention;
+  if (const auto kept = parse_go_duration(retention);
+      config.auto_compaction_mode == "revision" && kept && *kept > base::Duration::zero()) {
+    add("auto-compaction-retention",
+        "with --auto-compaction-mode=revision, " + retention + " keeps " + std::to_string(kept->count()) +
+            " revisions, so the history may never be compacted; give a number of revisions, or use the mode periodic");
+  }
+  for (const std::string_view output : {"stdout", "stderr", "default", "-", "systemd/journal"}) {
+    if (config.audit_log != output) continue;
+    add("audit-log", "it is always a path, so the audit log goes to a file named " + config.audit_log +
+                         " in the working directory; give the full path of a file");
+  }
+  for (const Flag& flag : flag_table()) {
+    const bool is_list = flag.name == "log-outputs";
+    for (const std::string& value : is_list ? config.log_outputs : std::vector{flag_text(flag, config)})
+      if (auto reason = unexpanded_tilde(flag.name, value)) add(flag.name, *std::move(reason));
+  }
+  return found;
 }
 
 }  // namespace etcdpp::config

@@ -11,12 +11,13 @@ namespace etcdpp::config {
 namespace {
 
 /// The settings that the warnings name, each with a space after it.
-std::string warned_of(const std::vector<std::string>& arguments, const std::vector<std::string>& environment = {}) {
+std::string warned_of(const std::vector<std::string>& arguments, const std::vector<std::string>& environment = {},
+                      std::string_view message = "a setting has no effect") {
   const CommandLine command = parse_command_line("etcdppd", arguments, environment, base::posix_env());
   REQUIRE(command.run);
   std::string names;
   for (const StartupLine& line : command.lines) {
-    if (line.message == "a setting has no effect") names += std::get<std::string>(line.fields.front().value) + " ";
+    if (line.message == message) names += std::get<std::string>(line.fields.front().value) + " ";
   }
   return names;
 }
@@ -40,6 +41,22 @@ TEST_CASE("idle settings: a value whose effect is there gets no warning") {
                    "--feature-gates=CompactHashCheck=true,SetMemberLocalAddr=true", "--compact-hash-check-time=5s",
                    "--initial-advertise-peer-urls=http://192.0.2.1:2380", "--auto-compaction-mode=revision",
                    "--auto-compaction-retention=5"})
+            .empty());
+}
+
+TEST_CASE("idle settings: a value that cannot mean what it says gets a warning") {
+  const auto misleading = [](const std::vector<std::string>& arguments) {
+    return warned_of(arguments, {}, kMisleadingSetting);
+  };
+  for (const std::string setting :
+       {"--data-dir=~/etcd", "--wal-dir=~", "--wal-archive=~etcd/archive", "--audit-log=~/audit", "--audit-log=stdout",
+        "--log-outputs=stderr,~/log", "--peer-key-file=~/key", "--discovery-cacert=~/ca"})
+    CHECK(misleading({setting}) == setting.substr(0, setting.find('=')) + " ");
+  CHECK(misleading({"--auto-compaction-mode=revision", "--auto-compaction-retention=1h"}) ==
+        "--auto-compaction-retention ");
+  CHECK(misleading({"--auto-compaction-mode=revision", "--auto-compaction-retention=1000"}).empty());
+  CHECK(misleading({"--auto-compaction-retention=1h", "--initial-cluster-token=~", "--data-dir=./~",
+                    "--audit-log=./stdout", "--log-outputs=stdout"})
             .empty());
 }
 

@@ -6,6 +6,7 @@
 
 #include <etcdpp/base/assert.h>
 #include <etcdpp/config/duration.h>
+#include <etcdpp/config/typed_time.h>
 
 #include "go_syntax.h"
 
@@ -23,6 +24,7 @@ const char* type_name(FlagKind kind) {
     case FlagKind::kList:
       return " strings";
     case FlagKind::kDuration:
+    case FlagKind::kOwnDuration:
       return " duration";
   }
   return "";
@@ -88,6 +90,9 @@ std::expected<void, std::string> Flags::assign(Flag& flag, std::string_view valu
       break;
     case FlagKind::kDuration:
       if (auto parsed = parse_go_duration(value); !parsed) why = parsed.error().context;
+      break;
+    case FlagKind::kOwnDuration:
+      if (auto parsed = parse_duration(value); !parsed) why = parsed.error().context;
       break;
     case FlagKind::kText:
     case FlagKind::kList:
@@ -207,7 +212,9 @@ const std::vector<std::string>& Flags::list(std::string_view name) const {
   return get(name, FlagKind::kList).items;
 }
 std::chrono::nanoseconds Flags::duration(std::string_view name) const {
-  return parse_go_duration(get(name, FlagKind::kDuration).value).value();
+  const Flag* flag = find(name);
+  const bool is_own = flag != nullptr && flag->spec.kind == FlagKind::kOwnDuration;
+  return parse_duration(get(name, is_own ? FlagKind::kOwnDuration : FlagKind::kDuration).value).value();
 }
 bool Flags::changed(std::string_view name) const {
   const Flag* flag = find(name);
@@ -234,8 +241,8 @@ std::string flag_usage(std::span<const FlagSpec> specs) {
     if (spec.kind == FlagKind::kText && !value.empty()) out += " (default \"" + std::string(value) + "\")";
     if (spec.kind == FlagKind::kList && !value.empty()) out += " (default [" + std::string(value) + "])";
     if (spec.kind == FlagKind::kBool && value == "true") out += " (default true)";
-    if ((spec.kind == FlagKind::kInt || spec.kind == FlagKind::kDuration) && value != "0")
-      out += " (default " + std::string(value) + ")";
+    const bool is_duration = spec.kind == FlagKind::kDuration || spec.kind == FlagKind::kOwnDuration;
+    if ((spec.kind == FlagKind::kInt || is_duration) && value != "0") out += " (default " + std::string(value) + ")";
     out += '\n';
   }
   return out;

@@ -118,7 +118,8 @@ Finding short_of_quota(const ClusterReport& report, const SpaceVerdict& verdict)
     return with_commands(
         finding("quota-history", "The history fills",
                 "If clients need old revisions, start the members with a larger --quota-backend-bytes. "
-                "Otherwise remove the history; --auto-compaction-retention then keeps it short."),
+                "Otherwise remove the history; --auto-compaction-retention then keeps it short. If that is set "
+                "already, lower it. With --auto-compaction-mode=revision, it must be a number and not a duration."),
         make_room_commands(report), report.obstacle_to_room());
   Finding unexplained =
       finding("quota-unexplained", "Keys or history fill",

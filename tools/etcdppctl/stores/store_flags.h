@@ -10,7 +10,7 @@ inline constexpr FlagSpec kIncludeDeletedFlag{
     "include-deleted", 0, FlagKind::kBool, "false",
     "in a bucket with versioning, also use deleted objects, and read the oldest version of each"};
 inline constexpr FlagSpec kStoreTimeoutFlag{
-    "store-timeout", 0, FlagKind::kDuration, "10m0s",
+    "store-timeout", 0, FlagKind::kOwnDuration, "10m0s",
     "how long to wait during an outage of the object store; if given, also wait for one that is down at the start"};
 
 /// How a command with both flags reads from a bucket.

@@ -125,12 +125,6 @@ std::string hex(std::uint64_t id) {
   return first == std::string::npos ? "0" : out.substr(first);
 }
 
-std::expected<std::chrono::nanoseconds, std::string> parse_duration(std::string_view text) {
-  const auto duration = config::parse_go_duration(text);
-  if (!duration) return std::unexpected(duration.error().context);
-  return *duration;
-}
-
 std::expected<std::int64_t, std::string> parse_int(std::string_view text, int base) {
   std::int64_t value = 0;
   const auto error = config::parse_go_signed(text, value, static_cast<unsigned>(base));

@@ -30,9 +30,6 @@ std::string hex_escape(std::string_view bytes);
 std::string hex16(std::uint64_t id);
 std::string hex(std::uint64_t id);
 
-/// Reads a duration such as "5s", "1m30s" or "250ms". The error has Go's text.
-std::expected<std::chrono::nanoseconds, std::string> parse_duration(std::string_view text);
-
 /// These correspond to strconv.ParseInt, ParseUint and ParseBool. Base 0 accepts the prefixes 0x, 0o and 0b. The error
 /// has Go's text.
 std::expected<std::int64_t, std::string> parse_int(std::string_view text, int base);

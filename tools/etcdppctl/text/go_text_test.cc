@@ -71,11 +71,6 @@ TEST_CASE("go text: ids and durations") {
 }
 
 TEST_CASE("go text: numbers and durations are read with Go's complaints") {
-  CHECK(parse_duration("1m30s").value() == std::chrono::seconds(90));
-  CHECK(parse_duration("1.5s").value() == std::chrono::milliseconds(1500));
-  CHECK(parse_duration("5").error() == "time: missing unit in duration \"5\"");
-  CHECK(parse_duration("5y").error() == "time: unknown unit \"y\" in duration \"5y\"");
-  CHECK(parse_duration("").error() == "time: invalid duration \"\"");
 
   CHECK(parse_int("-9223372036854775808", 10).value() == std::numeric_limits<std::int64_t>::min());
   CHECK(parse_int("77e6a204a7224d33", 16).value() == 0x77e6a204a7224d33);

@@ -10,7 +10,7 @@
 
 #include <etcdpp/archive/reader.h>
 #include <etcdpp/base/rfc3339.h>
-#include <etcdpp/config/duration.h>
+#include <etcdpp/config/typed_time.h>
 #include <etcdpp/objects/errc.h>
 #include <etcdpp/wal/layout.h>
 
@@ -125,13 +125,8 @@ base::Result<> fetch_parts(archive::Reader& reader, archive::Catalog& catalog, a
 
 base::Result<std::optional<std::int64_t>> parse_time(const char* flag, const std::optional<std::string>& text) {
   if (!text) return std::optional<std::int64_t>();
-  if (const auto time = base::parse_rfc3339(*text)) return time;
-  if (const auto ago = config::parse_days(*text); ago && !text->empty())
-    return std::optional<std::int64_t>(base::SystemClock().wall_milliseconds() - *ago / std::chrono::milliseconds(1));
-  return base::Error(
-      std::make_error_code(std::errc::invalid_argument),
-      fmt::format("{} is a time such as 2026-03-01T12:00:00Z, or a duration before now such as 10m, not \"{}\"", flag,
-                  *text));
+  ETCDPP_ASSIGN(const config::TypedTime time, config::parse_time(flag, *text, base::SystemClock().wall_milliseconds()));
+  return std::optional(time.wall_milliseconds);
 }
 
 }  // namespace

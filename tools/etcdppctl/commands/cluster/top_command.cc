@@ -107,7 +107,7 @@ Command top_command() {
           .examples = "$ etcdppctl top\n$ etcdppctl top --interval 10s --prefixes 0\n$ etcdppctl top -w json | jq '.members[] | {name, behind}'\n"
                       "$ etcdppctl top -w json | jq '.usage.clients[0]'",
           .flags = {{"once", 0, kBool, "false", "show one reading and end"},
-                    {"interval", 0, kDuration, "2s", "time between two readings"},
+                    {"interval", 0, kOwnDuration, "2s", "time between two readings"},
                     {"clients", 0, kInt, "10", "show so many clients in each table"},
                     {"prefixes", 0, kInt, "10", "show so many prefixes in each table; 0 does not watch the keys"}},
           .run = run_top,

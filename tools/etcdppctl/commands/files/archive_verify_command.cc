@@ -232,7 +232,7 @@ Command archive_verify_command() {
                     kLifeFlag,
                     {"all", 0, kBool, "false", "read every base snapshot and WAL chunk, and fail if there is a gap"},
                     {"offline", 0, kBool, "false", "restore the newest state without contacting a cluster"},
-                    {"wait", 0, kDuration, "30s", "how long to wait for the archive to catch up with the cluster"}},
+                    {"wait", 0, kOwnDuration, "30s", "how long to wait for the archive to catch up with the cluster"}},
           .run = run_archive_verify,
           .children = {},
           .group_flags = {},

@@ -3,6 +3,7 @@
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/progress_bar.h>
 #include <etcdpp/base/rfc3339.h>
+#include <etcdpp/config/typed_time.h>
 #include <etcdpp/recovery/errc.h>
 #include <etcdpp/recovery/restore.h>
 
@@ -23,12 +24,10 @@ namespace {
 constexpr const char* kScratchName = "replaying";
 
 Outcome<std::int64_t> read_time(const std::string& text, std::int64_t now) {
-  std::optional<std::int64_t> time = base::parse_rfc3339(text);
-  if (!time)
-    if (const auto before = parse_duration(text)) time = now - std::chrono::duration_cast<std::chrono::milliseconds>(*before).count();
-  if (!time) return fail(kBadArgs, "--to-time is a time such as 2026-03-01T12:00:00Z, or a duration before now such as 10m, not " + go_quote(text));
-  if (*time > now) return fail(kBadArgs, "--to-time " + go_quote(text) + " is in the future");
-  return *time;
+  const auto time = config::parse_time("--to-time", text, now);
+  if (!time) return fail(kBadArgs, time.error().context);
+  if (time->wall_milliseconds > now) return fail(kBadArgs, "--to-time " + go_quote(text) + " is in the future");
+  return time->wall_milliseconds;
 }
 
 Outcome<PastWish> read_past_wish(const Session& session, const base::Clock& clock) {
@@ -69,7 +68,7 @@ base::ShellCommand restore_from(const Session& session) {
 
 /// A duration means another moment at each run, and each member of a cluster needs a run.
 Outcome<> check_fixed_time(const Session& session, const PastWish& wish, const recovery::RestoreOptions& options) {
-  if (wish.dry_run || !wish.state.time || base::parse_rfc3339(session.flags.text("to-time"))) return {};
+  if (wish.dry_run || !wish.state.time || !config::parse_time("--to-time", session.flags.text("to-time"), 0).value().is_relative) return {};
   const auto cluster = config::parse_initial_cluster(options.member.initial_cluster);
   if (!cluster || cluster->size() == 1) return {};
   base::ShellCommand fixed = restore_from(session);

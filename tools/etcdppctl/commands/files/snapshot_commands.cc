@@ -20,6 +20,7 @@
 #include "session/missing_writes.h"
 #include "session/session.h"
 #include "stores/packed_save.h"
+#include "stores/snapshot_place.h"
 #include "stores/past_sources.h"
 #include "stores/unpacked_snapshot.h"
 #include "system/interruption.h"
@@ -108,6 +109,8 @@ Outcome<> run_save(Session& session) {
       std::filesystem::exists(there) && !std::filesystem::is_regular_file(there) && !(packed && path->ends_with('/')))
     return fail(kSaveFailed, readable_message(*path) + " is a directory, a device or a pipe; name a file for the snapshot");
   if (packed) return run_packed_save(session, **client, *path);
+  // This refuses URLs such as gs://BUCKET/NAME.
+  if (const auto place = open_snapshot_place(*path, {}); !place) return failed_to_save(place.error());
   if (session.flags.changed("check") || session.flags.changed("delete-older-than"))
     return fail(kBadArgs, "--check and --delete-older-than need a bucket or a recipient; `snapshot status` checks a plain file");
 
@@ -296,11 +299,11 @@ Command snapshot_commands() {
                                "ends with /, the snapshot gets a name with its time; `status` and `restore` take the newest of these in a bucket.",
                     .examples = "$ etcdppctl snapshot save backup.db\n$ etcdppctl --endpoints 10.0.0.1:2379 snapshot save backup.db\n"
                                 "$ etcdppctl snapshot save s3://backups/etcd/ --recipients-file backup.pub",
-                    .flags = {{"stall-timeout", 0, FlagKind::kDuration, "0s", "fail if the member sends nothing for this long (0 means never)"},
+                    .flags = {{"stall-timeout", 0, FlagKind::kOwnDuration, "0s", "fail if the member sends nothing for this long (0 means never)"},
                               {"recipient", 0, FlagKind::kList, "", "encrypt the snapshot for this public key of age (age1...)"},
                               {"recipients-file", 0, FlagKind::kText, "", "encrypt the snapshot for the public keys in this file"},
                               {"check", 0, FlagKind::kBool, "false", "check all pages before a compressed snapshot gets its name; needs room for a plain copy in TMPDIR"},
-                              {"delete-older-than", 0, FlagKind::kDuration, "0s", "afterwards, delete older snapshots that were saved at this address, which ends with /"}},
+                              {"delete-older-than", 0, FlagKind::kOwnDuration, "0s", "afterwards, delete older snapshots that were saved at this address, which ends with /"}},
                     .run = run_save,
                     .children = {},
                     .group_flags = {}},

@@ -113,7 +113,7 @@ Command reset_root_command() {
       .examples = "$ etcdppctl auth reset-root --data-dir /var/lib/etcd",
       .flags = {{"data-dir", 0, FlagKind::kText, "", "data directory of a running member"},
                 kInteractiveFlag,
-                {"timeout", 0, FlagKind::kDuration, "30s", "how long to wait for the member and the cluster"}},
+                {"timeout", 0, FlagKind::kOwnDuration, "30s", "how long to wait for the member and the cluster"}},
       .run = run_reset_root,
       .children = {},
       .group_flags = {},

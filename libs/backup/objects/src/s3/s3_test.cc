@@ -202,6 +202,16 @@ TEST_CASE_FIXTURE(Account, "s3: an inherited setting does not take a backup away
   }
 }
 
+TEST_CASE_FIXTURE(Account, "s3: quotes around a key get a warning that does not show the key") {
+  write("credentials", "[default]\naws_access_key_id='k'\naws_secret_access_key=s\n");
+  variables["AWS_SECRET_ACCESS_KEY"] = "\"sesame\"";
+  const std::vector<std::string> warnings = read_settings(options.variable).value().warnings;
+  REQUIRE(warnings.size() == 2);
+  CHECK(warnings[0].starts_with("aws_access_key_id of the profile begins with a quote"));
+  CHECK(warnings[1].starts_with("AWS_SECRET_ACCESS_KEY begins with a quote"));
+  CHECK_FALSE(warnings[1].contains("sesame"));
+}
+
 TEST_CASE_FIXTURE(Account, "s3: an inherited profile does not take a backup away from AWS") {
   write("config",
         "[profile own]\nendpoint_url=http://own\n[profile ca]\nca_bundle=/ca\n[profile "

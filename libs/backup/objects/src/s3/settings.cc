@@ -91,6 +91,11 @@ void warn_of_unsupported(const Sources& sources, Settings& settings) {
   warn_if(sources.first_of({"AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"}, {"ignore_configured_endpoint_urls"}), "true");
   warn_if(sources.first_of({"AWS_STS_REGIONAL_ENDPOINTS"}, {"sts_regional_endpoints"}), "legacy");
   warn_if(sources.first_of({}, {"s3.use_accelerate_endpoint"}), "true");
+  for (const std::string name : {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"}) {
+    const Given key = sources.first_of({name}, {lower_case(name)});
+    if (key.value.starts_with('"') || key.value.starts_with('\''))
+      settings.warnings.push_back(key.name + " begins with a quote, which counts as a part of it. Remove the quotes");
+  }
 }
 
 base::Result<Settings> settings_by(Rules rules, const AwsFiles& files, const Variables& variable) {

@@ -11,7 +11,8 @@
 
 namespace etcdpp::config {
 
-enum class FlagKind { kBool, kInt, kText, kList, kDuration };
+/// kDuration has Go's syntax, as in etcd. kOwnDuration is for the flags that etcd lacks, and also takes days.
+enum class FlagKind { kBool, kInt, kText, kList, kDuration, kOwnDuration };
 
 /// A flag, as its command declares it.
 struct FlagSpec {
