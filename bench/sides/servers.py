@@ -17,11 +17,12 @@ PAGE = os.sysconf("SC_PAGE_SIZE")
 claims = []
 
 
-def free_port():
+def free_port(wanted=None):
     """A port on loopback that stays this process's own. No outgoing connection takes it, since it is below the range of the system,
-    and no other test, since each one claims its ports by the name of an abstract socket (tests/interop/harness does the same)."""
+    and no other test, since each one claims its ports by the name of an abstract socket (tests/interop/harness does the same).
+    If the `wanted` port is taken, the result is another one."""
     while True:
-        port = random.randrange(15000, 32000)
+        port, wanted = wanted or random.randrange(15000, 32000), None
         claim, probe = socket.socket(socket.AF_UNIX), socket.socket()
         try:
             claim.bind(f"\0etcdpp-test-port-{port}")

@@ -31,6 +31,7 @@ class User:
     """
 
     watches = True
+    discovers = False  # whether it takes its endpoints from the member list, if it can
 
     def __init__(self, name, lab, route, tcp):
         self.name, self.lab, self.route, self.tls = name, lab, route, route.tls
@@ -73,6 +74,7 @@ class User:
 class GoClient(User):
     def start(self):
         flags = {"endpoints": self.urls, "prefix": self.prefix, "rewatch": not self.reaches_members}
+        flags["discover"] = "1s" if self.discovers else "0"
         if self.tls:
             flags |= {"cert": self.tls.client.cert, "key": self.tls.client.key}
             self.lab.environment = self.lab.environment | {"SSL_CERT_FILE": self.tls.ca.cert}
@@ -135,6 +137,8 @@ class Etcdctl(User):
     def tour(self):
         for line in "member list", "endpoint health", "endpoint status", "endpoint hashkv", "defrag", "alarm list":
             self.output(*line.split())
+        for line in ("endpoint health", "endpoint status", "endpoint hashkv", "defrag") if self.discovers else ():
+            self.output(*line.split(), "--cluster")
         self.output("lock", self.prefix + "lock", "/bin/true")
         if self.is_direct:  # Only the leader takes this call.
             members = self.route.members
@@ -207,6 +211,8 @@ class Vault(User):
         port, self.token = free_port(), ""
         self.url = f"http://127.0.0.1:{port}"
         storage = {"address": self.urls, "path": self.prefix, "ha_enabled": "true"}
+        if self.discovers:
+            storage["sync"] = "true"
         if tls := self.tls:
             storage |= {"tls_ca_file": tls.ca.cert, "tls_cert_file": tls.client.cert, "tls_key_file": tls.client.key}
         cluster = f"127.0.0.1:{free_port()}"

@@ -49,7 +49,8 @@ target_sources(etcdpp_ctl PRIVATE
 target_sources(etcdpp_ctl PRIVATE stores/unfinished_restore.cc)
 target_sources(etcdpp_ctl PRIVATE findings/clients.cc findings/identity.cc probes/peer_urls.cc probes/progress.cc)
 target_sources(etcdpp_ctl PRIVATE
-  commands/shadow/add_command.cc commands/shadow/shadow_commands.cc findings/shadows.cc reports/shadow_report.cc)
+  commands/shadow/add_command.cc commands/shadow/shadow_commands.cc findings/shadows.cc reports/shadow_report.cc
+  probes/shadow_address.cc)
 target_sources(etcdpp_ctl PRIVATE output/usage_json.cc probes/unary_call.cc probes/usage_call.cc reports/top_usage.cc)
 target_include_directories(etcdpp_ctl PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(etcdpp_ctl

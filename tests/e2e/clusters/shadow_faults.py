@@ -9,6 +9,7 @@ upgrade in between. It builds the older versions unless they are in ETCD_TOOLS.
 
 import json
 import pathlib
+import re
 import shutil
 import signal
 import sys
@@ -74,8 +75,9 @@ def added(cluster, load):
     cluster.add_shadow("--peer-urls", "https://127.0.0.1:2", code=128)
     cluster.command("shadow", "remove", code=1)
     cluster.command("shadow", "remove", "m1", code=1)
-    cluster.add_shadow()
-    cluster.command("shadow", "remove")
+    undo = re.search(r"`(shadow remove \w+)`", cluster.add_shadow())[1]
+    cluster.command("shadow", "remove", code=1)
+    cluster.command(*undo.split())
     load.await_writes(3)  # each voter has then applied the removal
     check_equal("the members are as before", cluster.command("member", "list")[0], members)
 
@@ -126,6 +128,7 @@ def filled(cluster, load):
     check("the shadow has noticed", metric(cluster.shadow, "etcdpp_disk_full") > 0)
     own = metric(cluster.shadow, "etcd_debugging_mvcc_current_revision")
     check("and has fallen behind", 0 < own < cluster.revision() - KEPT_ENTRIES, own)
+    check("the report says so", "NOT CURRENT" in cluster.command("shadow", "report", code=1)[0])
     await_corruption_checks(cluster)
     cluster.disk.free()
     await_match(cluster)
@@ -219,7 +222,7 @@ def promote(cluster):
     learner = cluster.shadow_report()["id"]
     wait_until("the promotion", lambda: cluster.run(CTL, "member", "promote", learner)[0] == 0)
     cluster.await_log("this member was promoted")
-    check("the report says so", cluster.shadow_report()["promoted"])
+    wait_until("the report says so", lambda: cluster.shadow_report().get("promoted"))
     cluster.command("shadow", "remove", code=1)
     return learner
 
@@ -227,6 +230,8 @@ def promote(cluster):
 def promoted(cluster, _):
     promote(cluster)
     put(cluster.shadow, "through the former shadow")
+    url = f"http://127.0.0.1:{cluster.shadow.port}"
+    wait_until("it publishes its client URL", lambda: url in cluster.run(CTL, "member", "list")[1])
 
 
 def promoted_with_wrong_value(cluster, load):

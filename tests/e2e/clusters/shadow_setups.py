@@ -8,11 +8,13 @@ import pathlib
 import shutil
 import sys
 
+from browser import Browser
 from etcd_tools import etcd_tools
-from member import check, check_equal, encoded, end, read, skip, wait_until
+from member import check, check_equal, encoded, end, skip, wait_until
 from members import metric
 from repairing import put, spoil
 from shadows import VOTERS, Shadowed
+from ui_page import shows, visit
 
 CTL, SERVER = sys.argv[1:3]
 
@@ -32,7 +34,11 @@ def forensics(cluster):
     history = cluster.command("history", "account", "--from", cluster.archive)[0]
     check("the history has etcd's write", "BALANCE=1000" in history, history)
     cluster.command("ui", "--report", f"{cluster.folder}/cluster.html")
-    check("the UI lists the shadow", str(cluster.shadow.port) in read(f"{cluster.folder}/cluster.html"))
+    with Browser() as browser:
+        visit(browser, f"file://{cluster.folder}/cluster.html#cluster")
+        shows(browser, ".card.member.plain", f"127.0.0.1:{cluster.shadow.port}")
+        visit(browser, f"file://{cluster.folder}/cluster.html#clients")
+        shows(browser, "body", "No member reports its clients")
 
 
 def corrupt_voter(cluster):

@@ -10,8 +10,9 @@ import sys
 import time
 from pathlib import Path
 
-from member import ENV, check, check_equal, free_port, wait_until
+from member import ENV, check, check_equal, wait_until
 from page import pattern, steps
+from shadows import shadow_peer_port
 
 PAGE = Path(__file__).resolve().parents[3] / "docs/operations/shadow.md"
 PREFIX = "/registry/configmaps/shop/"
@@ -31,7 +32,8 @@ class ShadowTour:
             shutil.copy(source, self.pki / name)
         self.changes = {"/etc/kubernetes/pki/etcd": self.pki, "/var/lib/etcd-shadow": self.home}
         self.changes |= {ARCHIVE: f"{folder}/archive", "IP:10.0.0.9": "IP:127.0.0.1"}
-        self.changes |= {f"10.0.0.9:{port}": f"127.0.0.1:{free_port()}" for port in (2379, 2380)}
+        port = shadow_peer_port()
+        self.changes |= {"10.0.0.9:2379": f"127.0.0.1:{port - 1}", "10.0.0.9:2380": f"127.0.0.1:{port}"}
         for n, (name, (client, peer)) in enumerate(voters.items(), 1):
             self.changes |= {f"https://10.0.0.{n}:2379": client, f"https://10.0.0.{n}:2380": peer, rf"\bm{n}\b": name}
         self.env = ENV | {"PATH": f"{programs}:{ENV['PATH']}", "ETCDCTL_COMMAND_TIMEOUT": "60s"}

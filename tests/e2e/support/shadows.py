@@ -17,13 +17,21 @@ VOTERS = ("m1", "m2", "m3")
 KEPT_ENTRIES = 100
 
 
+def shadow_peer_port():
+    """etcdppctl may look for a shadow at the port below its peer port, so the test must own that one too."""
+    while True:
+        above = free_port() + 1
+        if free_port(above) == above:
+            return above
+
+
 class Shadowed(Members):
     """`server` is the voters' etcd. The shadow's data directory is in `disk_path`, where a test may mount a disk."""
 
-    def __init__(self, ctl, etcdppd, etcd, election_timeout_ms):
-        super().__init__(ctl, etcd, flags={"--election-timeout": election_timeout_ms}, start=False)
+    def __init__(self, ctl, etcdppd, etcd, election_timeout_ms, count=3):
+        super().__init__(ctl, etcd, count, flags={"--election-timeout": election_timeout_ms}, start=False)
         self.etcdppd, self.shadow, self.shadow_flags = etcdppd, None, {}
-        self.shadow_ports = free_port(), free_port()
+        self.shadow_ports = free_port(), shadow_peer_port()
         self.disk_path, self.archive = f"{self.folder}/disk", pathlib.Path(self.folder, "archive")
         self.data_dir = f"{self.disk_path}/shadow.etcd"
         self.start_all()

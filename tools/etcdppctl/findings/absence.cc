@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -10,6 +11,7 @@ namespace {
 
 /// What this program has met at the member's endpoint, if it knows one.
 std::string seen_from_here(const MemberAnswer& answer) {
+  if (answer.is_unlocated_shadow()) return answer.error;
   return answer.endpoint.empty() ? "" : fmt::format("at {}, {}", answer.endpoint, answer.error);
 }
 
@@ -27,7 +29,7 @@ std::string margin_without(const ClusterReport& report, const MemberAnswer& abse
 Finding lifeless(const ClusterReport& report, const MemberAnswer& answer) {
   Obstacle obstacle = answer.obstacle;
   std::vector<std::string> signs;
-  if (!answer.endpoint.empty()) signs.push_back(seen_from_here(answer));
+  if (std::string seen = seen_from_here(answer); !seen.empty()) signs.push_back(std::move(seen));
   // A closed peer port says more than silence, and anything says more than an address that is not found.
   for (const MemberAnswer& other : report.members) {
     const auto peer = other.metrics.peers.find(answer.member.id());
@@ -134,7 +136,8 @@ void diagnose_absence(const ClusterReport& report, Findings& found) {
       found.push_back(not_serving(
           answer,
           seen_from_here(answer) + ", as if it were still waiting for a quorum after its start, or for its disk"));
-    } else if (!answer.endpoint.empty() && !is_about_access(answer.obstacle)) {
+    } else if (answer.endpoint.empty() ? answer.obstacle == Obstacle::kRefused || answer.obstacle == Obstacle::kSilent
+                                       : !is_about_access(answer.obstacle)) {
       found.push_back(out_of_reach(
           answer, listener ? "it runs, and " + listener->title() + " hears it" : "its peer URL shows that it runs"));
     }

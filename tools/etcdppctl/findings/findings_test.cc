@@ -10,6 +10,7 @@
 #include <doctest/doctest.h>
 
 #include "reports/runbook.h"
+#include "reports/shadow_report.h"
 
 namespace etcdpp::ctl {
 namespace {
@@ -477,6 +478,19 @@ bool destroys(const std::string& command) {
 }
 
 }  // namespace
+
+TEST_CASE("findings: a shadow is current only if it hears the leader and keeps up") {
+  Report report = sound_cluster();
+  MemberAnswer& shadow = m(report, 3);
+  shadow.metrics.shadow = true;
+  CHECK(shadow_lag(report, shadow, 100).empty());
+  m(report, 1).status->set_raftindex(9100);
+  CHECK(shadow_lag(report, shadow, 101) == "it is 9000 entries behind the leader");
+  report.findings = findings_of(report);
+  CHECK(shadow_lag(report, shadow, 100) == "it is 9000 entries behind the leader");
+  shadow.metrics.peers[1].silence_seconds = 6;
+  CHECK(shadow_lag(report, shadow, 100) == "it is cut off from the leader");
+}
 
 TEST_CASE("findings: three members that are well") {
   const Report report = with([](Report&) {});

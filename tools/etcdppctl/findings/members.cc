@@ -46,7 +46,7 @@ void diagnose_progress(const ClusterReport& report, const MemberAnswer& answer, 
                                  answer.metrics.installs_snapshot ? "It is installing the leader's database, so wait."
                                                                   : "Look at its disk and its network.")});
   // The leader promotes a learner that has nine tenths of its log.
-  if (status.islearner() && !answer.metrics.shadow && status.leader() != 0 && behind < kFarBehind / 10 &&
+  if (status.islearner() && !answer.is_shadow() && status.leader() != 0 && behind < kFarBehind / 10 &&
       behind <= newest / 10 && !report.has_wrong_keys(answer) && report.lists_members())
     found.push_back(with_commands({"learner-ready",
                                    {answer.subject()},
@@ -84,7 +84,7 @@ void diagnose_versions(const ClusterReport& report, Findings& found) {
   std::set<std::string> versions;
   std::optional<std::string> target;
   for (const MemberAnswer& answer : report.members) {
-    if (!answer.status || answer.metrics.shadow) continue;
+    if (!answer.status || answer.is_shadow()) continue;
     versions.insert(answer.status->version());
     if (answer.status->downgradeinfo().enabled()) target = answer.status->downgradeinfo().targetversion();
   }

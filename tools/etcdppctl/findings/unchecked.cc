@@ -110,9 +110,12 @@ std::vector<std::string> notes_of(const ClusterReport& report) {
   note_repairs(report, notes);
   note_archive(report, notes);
   note_unreported_state(report, notes);
-  for (const MemberAnswer& answer : report.members)
+  for (const MemberAnswer& answer : report.members) {
     if (answer.metrics.promoted_shadow || (answer.metrics.shadow && !answer.diverged()))
       notes.push_back(shadow_summary(answer));
+    if (answer.is_unlocated_shadow() && report.runs(answer))
+      notes.push_back("The shadow " + answer.title() + " is not checked: " + answer.error + ".");
+  }
   for (const EndpointAnswer& answer : report.given)
     if (answer.obstacle == Obstacle::kGrpcProxy)
       notes.push_back("The endpoint " + answer.endpoint + " is a gRPC proxy. Where it forwards to is not checked.");

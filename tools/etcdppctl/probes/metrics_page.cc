@@ -57,6 +57,10 @@ class Page final : public net::HttpClientHandler {
 }  // namespace
 
 FetchedPage fetch_metrics(const std::string& endpoint, const client::TlsOptions& tls, std::chrono::milliseconds limit) {
+  return fetch_page(endpoint, "/metrics?early=true", tls, limit);
+}
+
+FetchedPage fetch_page(const std::string& endpoint, const std::string& target, const client::TlsOptions& tls, std::chrono::milliseconds limit) {
   const auto where = client::parse_endpoint(endpoint);
   if (!where) return {.obstacle = Obstacle::kNoAddress, .error = where.error().message()};
   std::shared_ptr<net::Tls> certificates;
@@ -71,10 +75,10 @@ FetchedPage fetch_metrics(const std::string& endpoint, const client::TlsOptions&
   net::HttpClient http(thread, certificates);
   Page reader;
   reader.page.began_seconds = wall_seconds();
-  reader.call = http.send(client::url_of(*where, certificates != nullptr), {.target = "/metrics?early=true", .timeouts = {limit, limit, limit}}, reader);
+  reader.call = http.send(client::url_of(*where, certificates != nullptr), {.target = target, .timeouts = {limit, limit, limit}}, reader);
   const auto deadline = std::chrono::steady_clock::now() + 2 * limit + std::chrono::seconds(1);
   while (!reader.ended && std::chrono::steady_clock::now() < deadline) thread.step(std::chrono::milliseconds(100));
-  reader.end(Obstacle::kSilent, "the page /metrics did not come in time");
+  reader.end(Obstacle::kSilent, "the page " + target.substr(0, target.find('?')) + " did not come in time");
   reader.page.ended_seconds = wall_seconds();
   if (reader.page.obstacle == Obstacle::kOwnCertificateRefused && tls.cert_file.empty()) reader.page.obstacle = Obstacle::kOwnCertificateMissing;
   return std::move(reader.page);

@@ -24,6 +24,8 @@ struct FetchedPage {
 /// Reaches the endpoint as a client with these options does. A member of etcdpp answers even before it serves.
 /// Limits: `limit` for the connection and for each silence, twice that for everything together, and 64 MiB.
 FetchedPage fetch_metrics(const std::string& endpoint, const client::TlsOptions& tls, std::chrono::milliseconds limit);
+/// The same for any other path.
+FetchedPage fetch_page(const std::string& endpoint, const std::string& target, const client::TlsOptions& tls, std::chrono::milliseconds limit);
 
 /// Only the text of that page.
 base::Result<std::string> metrics_page(const std::string& endpoint, const client::TlsOptions& tls, std::chrono::milliseconds limit = std::chrono::seconds(30));

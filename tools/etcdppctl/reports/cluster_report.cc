@@ -36,9 +36,10 @@ void count_votes(const MembersByValue& groups, std::size_t majority, Dissent& di
 
 std::string MemberAnswer::role() const {
   if (hidden() || (!status && speaks() && !diverged())) return "unknown";
+  if (is_unlocated_shadow() && obstacle != Obstacle::kRefused && obstacle != Obstacle::kSilent) return "unknown";
   if (diverged()) return "diverged";
   if (!status) return member.name().empty() && member.id() != 0 ? "not started" : "no answer";
-  if (status->islearner()) return metrics.shadow ? "shadow" : "learner";
+  if (status->islearner()) return is_shadow() ? "shadow" : "learner";
   if (status->leader() == 0) return "no leader";
   return status->leader() == member.id() ? "leader" : "follower";
 }

@@ -25,6 +25,8 @@ namespace etcdpp::ctl {
 /// endpoint, and the obstacle is at the one that it advertises.
 struct MemberAnswer : EndpointAnswer {
   etcdserverpb::Member member{};
+  /// The member list has it as a learner with a name and without client URLs. `member` has the URL that was found.
+  bool listed_as_shadow = false;
 
   // ClusterSurvey::examine() adds the following.
   /// Empty if a linearizable read has succeeded, which proves that a majority is there.
@@ -52,6 +54,10 @@ struct MemberAnswer : EndpointAnswer {
   /// It has told something itself, if only on its page.
   bool speaks() const { return status || metrics.id != 0; }
   bool has_leader() const { return status ? status->leader() != 0 : metrics.has_leader; }
+  /// Its metrics say so or, if they cannot be read, the member list does.
+  bool is_shadow() const { return metrics.id != 0 ? metrics.shadow : listed_as_shadow; }
+  /// It is a shadow whose client URL was not found. `error` asks for it.
+  bool is_unlocated_shadow() const { return listed_as_shadow && endpoint.empty(); }
   /// Another member answers at its endpoint.
   bool hidden() const;
   /// It has found that its data differ from those of a majority, and refuses clients.

@@ -38,8 +38,9 @@ std::string shadow_table(const ClusterReport& report) {
   return text_columns(headings, rows);
 }
 
-std::string shadow_verdict(const MemberAnswer& shadow) {
+std::string shadow_verdict(const MemberAnswer& shadow, const std::string& lag) {
   const ScrapedMetrics& metrics = shadow.metrics;
+  if (!lag.empty()) return "NOT CURRENT: " + lag + ", so its comparisons and its archive miss the newest writes.\n";
   if (!shadow.diverged())
     return metrics.shadow_matches > 0 && metrics.shadow_dissenting_voters == 0 ? "No difference was found.\n" : "";
   const std::int64_t revision = metrics.shadow_differing_revision;
@@ -57,6 +58,28 @@ std::string shadow_archive_text(const ScrapedMetrics& metrics) {
 }
 
 }  // namespace
+
+std::uint64_t committed_index(const ClusterReport& report) {
+  std::uint64_t index = 0;
+  for (const MemberAnswer& answer : report.members)
+    if (answer.status) index = std::max(index, answer.status->raftindex());
+  return index;
+}
+
+std::string shadow_lag(const ClusterReport& report, const MemberAnswer& shadow, std::uint64_t awaited_index) {
+  const ScrapedMetrics& metrics = shadow.metrics;
+  if (!metrics.shadow || shadow.diverged()) return "";
+  // A learner never campaigns, so it keeps the name of a leader that it no longer hears.
+  if (!shadow.has_leader() || !metrics.hears(report.leader())) return "it is cut off from the leader";
+  const std::uint64_t applied =
+      shadow.status ? shadow.status->raftappliedindex() : static_cast<std::uint64_t>(metrics.applied_index);
+  const auto is_far_behind = [&shadow](const Finding& finding) {
+    return finding.id == "member-behind" && finding.subjects.front() == shadow.subject();
+  };
+  if (applied >= awaited_index && std::ranges::none_of(report.findings, is_far_behind)) return "";
+  const std::uint64_t behind = std::max({committed_index(report), awaited_index, applied}) - applied;
+  return fmt::format("it is {} {} behind the leader", behind, behind == 1 ? "entry" : "entries");
+}
 
 std::string shadow_summary(const MemberAnswer& shadow) {
   const ScrapedMetrics& metrics = shadow.metrics;
@@ -80,14 +103,14 @@ std::string shadow_summary(const MemberAnswer& shadow) {
   return text;
 }
 
-std::string shadow_report_text(const ClusterReport& report, const MemberAnswer& shadow) {
-  return shadow_table(report) + "\n" + base::printable(shadow_summary(shadow)) + "\n" + shadow_verdict(shadow) +
+std::string shadow_report_text(const ClusterReport& report, const MemberAnswer& shadow, const std::string& lag) {
+  return shadow_table(report) + "\n" + base::printable(shadow_summary(shadow)) + "\n" + shadow_verdict(shadow, lag) +
          shadow_archive_text(shadow.metrics) +
          "\nOnly the stored keys and their history are compared. Reads and watches are not compared.\n"
          "The voters' memory includes what they need for their clients, and a shadow has none.\n";
 }
 
-std::string shadow_report_json(const ClusterReport& report, const MemberAnswer& shadow) {
+std::string shadow_report_json(const ClusterReport& report, const MemberAnswer& shadow, const std::string& lag) {
   const ScrapedMetrics& metrics = shadow.metrics;
   nlohmann::json document;
   document["name"] = shadow.member.name();
@@ -97,6 +120,7 @@ std::string shadow_report_json(const ClusterReport& report, const MemberAnswer& 
   document["first_matched_revision"] = metrics.shadow_first_revision;
   document["matched_revision"] = metrics.shadow_matched_revision;
   if (metrics.shadow_matches > 0) document["matched_at"] = shadow_time_text(metrics.shadow_matched_seconds);
+  if (!lag.empty()) document["not_current"] = lag;
   document["differs"] = shadow.diverged();
   document["differing_revision"] = metrics.shadow_differing_revision;
   document["dissenting_voters"] = metrics.shadow_dissenting_voters;

@@ -116,13 +116,6 @@ bool may_pass(const ClusterReport& report) {
   return report.unsettled() || std::ranges::any_of(report.findings, [&](const Finding& finding) { return std::ranges::find(kPassing, finding.id) != std::end(kPassing); });
 }
 
-Outcome<ClusterReport> with_members(Outcome<ClusterReport> report) {
-  if (!report || !report->members.empty()) return report;
-  std::string states;
-  for (const EndpointAnswer& answer : report->given) states += "; " + answer.endpoint + ": " + (answer.status ? answer.list_error : answer.error);
-  return fail(kError, "no endpoint tells the members of the cluster" + states);
-}
-
 }  // namespace
 
 std::string ClusterSurvey::identity_of(const std::string& endpoint) const {
@@ -194,6 +187,20 @@ std::vector<EndpointAnswer> ClusterSurvey::ask_each(const std::vector<std::strin
   return answers;
 }
 
+pb::MemberListResponse ClusterSurvey::with_shadow_urls(const pb::MemberListResponse& list, const std::vector<EndpointAnswer>& given, client::CallOptions how) {
+  pb::MemberListResponse completed = list;
+  for (pb::Member& member : *completed.mutable_members()) {
+    if (!looks_like_shadow(member)) {
+      shadows_.erase(member.id());
+      continue;
+    }
+    const auto [known, is_new] = shadows_.try_emplace(member.id());
+    if (is_new) known->second = find_shadow_address(member, list, given, options_.tls, limit_of(how));
+    if (!known->second.endpoint.empty()) member.add_clienturls(known->second.endpoint);
+  }
+  return completed;
+}
+
 ClusterReport ClusterSurvey::gather(client::CallOptions how) {
   ClusterReport report;
   report.program = session_.program;
@@ -208,18 +215,28 @@ ClusterReport ClusterSurvey::gather(client::CallOptions how) {
   EndpointAnswer best = *first;
   prefer_newer(best, report.given);
   std::vector<EndpointAnswer> advertised;
-  const auto slow_lines = [this] { return std::ranges::count_if(lines_, [](const auto& line) { return line.second.slow; }); };
+  pb::MemberListResponse list;
+  const auto is_slow = [](const auto& entry) { return entry.second.slow; };
+  const auto slow_lines = [&] { return std::ranges::count_if(lines_, is_slow) + std::ranges::count_if(shadows_, is_slow); };
   std::ptrdiff_t were_slow = 0;
   for (int round = 1;; ++round) {
-    const std::vector<std::string> endpoints = advertised_endpoints(*best.members);
+    list = with_shadow_urls(*best.members, report.given, how);
+    const std::vector<std::string> endpoints = advertised_endpoints(list);
     advertised = ask_each(endpoints, how);
     if (round == kMostRounds) break;
     prefer_newer(best, advertised);
-    if (std::exchange(were_slow, slow_lines()) == slow_lines() && advertised_endpoints(*best.members) == endpoints) break;
+    list = with_shadow_urls(*best.members, report.given, how);
+    if (std::exchange(were_slow, slow_lines()) == slow_lines() && advertised_endpoints(list) == endpoints) break;
     forget_answers();
     report.given = ask_each(options_.endpoints, how);
   }
-  for (const pb::Member& member : best.members->members()) report.members.push_back(answer_of(member, advertised, report));
+  for (const pb::Member& member : list.members()) {
+    MemberAnswer& answer = report.members.emplace_back(answer_of(member, advertised, report));
+    const auto shadow = shadows_.find(member.id());
+    if (shadow == shadows_.end()) continue;
+    answer.listed_as_shadow = shadow->second.is_shadow;
+    if (answer.endpoint.empty()) std::tie(answer.obstacle, answer.error) = std::tie(shadow->second.obstacle, shadow->second.error);
+  }
   // Each member tells the alarms of all. The question for them would be an entry of the log, which needs a majority.
   for (const std::string& error : best.status->errors())
     if (auto alarm = alarm_in(error)) report.alarms.push_back(*std::move(alarm));
@@ -304,6 +321,12 @@ Outcome<ClusterReport> ClusterSurvey::ask(client::CallOptions how) {
   // A slow login must not look like a fault of the member.
   options_.dial_timeout = std::max(options_.dial_timeout, limit_of(how));
   for (auto& [url, line] : lines_) line.slow = false;
+  // The address of a shadow is kept for as long as it answers there.
+  for (auto& [id, shadow] : shadows_) shadow.slow = false;
+  std::erase_if(shadows_, [this](const auto& shadow) {
+    const auto line = lines_.find(identity_of(shadow.second.endpoint));
+    return line == lines_.end() || !line->second.answer || line->second.answer->metrics.id != shadow.first;
+  });
   forget_answers();
   ClusterReport report = gather(how);
   report.findings = findings_of(report);
@@ -336,6 +359,14 @@ Outcome<ClusterReport> ClusterSurvey::examine(client::CallOptions how, std::opti
   }
   report->notes = notes_of(*report);
   return report;
+}
+
+Outcome<ClusterReport> with_members(Outcome<ClusterReport> report) {
+  if (!report || !report->members.empty()) return report;
+  std::string states;
+  for (const EndpointAnswer& answer : report->given) states += "; " + answer.endpoint + ": " + (answer.status ? answer.list_error : answer.error);
+  if (std::ranges::count(report->given, Obstacle::kLoginNeeded, &EndpointAnswer::obstacle) != 0) states += "; give a user with --user";
+  return fail(kError, "no endpoint tells the members of the cluster" + states);
 }
 
 Outcome<ClusterReport> survey_members(Session& session) { return with_members(ClusterSurvey(session).examine(session.short_call(), std::nullopt)); }

@@ -8,6 +8,7 @@
 
 #include <etcdpp/client/client.h>
 
+#include "probes/shadow_address.h"
 #include "reports/cluster_report.h"
 #include "system/failure.h"
 
@@ -43,6 +44,8 @@ class ClusterSurvey {
 
   ClusterReport gather(client::CallOptions how);
   std::vector<EndpointAnswer> ask_each(const std::vector<std::string>& endpoints, client::CallOptions how);
+  /// The list with the client URLs of the shadows that can be found.
+  etcdserverpb::MemberListResponse with_shadow_urls(const etcdserverpb::MemberListResponse& list, const std::vector<EndpointAnswer>& given, client::CallOptions how);
   void ask_line(Line& line, client::CallOptions how);
   void ask_without_login(Line& line, client::CallOptions how);
   /// Forgets the answers, but for those of addresses that were waited for in vain.
@@ -58,9 +61,13 @@ class ClusterSurvey {
   Session& session_;
   client::Options options_;
   std::map<std::string, Line> lines_;  // by identity_of()
+  std::map<std::uint64_t, ShadowAddress> shadows_;  // by member ID
 };
 
-/// The examined cluster, for a command that needs its members. It fails with the state of each endpoint if none tells them.
+/// The same report, or a failure with the state of each endpoint if none tells the members.
+Outcome<ClusterReport> with_members(Outcome<ClusterReport> report);
+
+/// The examined cluster, for a command that needs its members.
 Outcome<ClusterReport> survey_members(Session& session);
 /// The same, and it takes up to a minute to measure the keys if space is short.
 Outcome<ClusterReport> survey_space(Session& session);

@@ -33,7 +33,8 @@ bool Sampler::ask_for_clients(TopSample& sample) {
   std::vector<UsageAnswer> answers(members.size());
   std::vector<std::jthread> threads;
   for (std::size_t i = 0; i < members.size(); ++i) {
-    if (!members[i].status) continue;
+    // A shadow has no clients. Beside etcd, its report would look like that of an idle cluster.
+    if (!members[i].status || members[i].is_shadow()) continue;
     threads.emplace_back([&, i] {
       const auto& member = members[i].member;
       answers[i] = ask_usage(survey_.client_of(members[i]), member.name().empty() ? hex(member.id()) : member.name(),
@@ -48,6 +49,7 @@ bool Sampler::ask_for_clients(TopSample& sample) {
   bool all_can = true;
   std::vector<usage::Report> reports;
   for (std::size_t i = 0; i < members.size(); ++i) {
+    if (members[i].is_shadow()) continue;
     UsageAnswer& answer = answers[i];
     const bool cannot = !members[i].status || answer.outcome == Told::kUnsupported || answer.outcome == Told::kDenied;
     all_can = all_can && !cannot;

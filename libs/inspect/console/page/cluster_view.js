@@ -6,7 +6,7 @@ import { plot } from "./plot.js";
 import { Pane, failure, figures, finding, notice, progress, sized, table } from "./widgets.js";
 
 /** @type {Record<string, Tone>} */
-const toneOfRole = { leader: "good", follower: "plain", learner: "plain", "not started": "warn", unknown: "warn" };
+const toneOfRole = { leader: "good", follower: "plain", learner: "plain", shadow: "plain", "not started": "warn", unknown: "warn" };
 
 /** @param {Cluster} cluster */
 function verdict({ findings, examined }) {
@@ -35,7 +35,7 @@ function quotaBar({ dbSize = 0, dbSizeInUse = 0, dbSizeQuota = 0 }) {
  * @param {number} position
  */
 function memberCard(cluster, member, position) {
-  const tone = toneOfRole[member.role] ?? "bad";
+  const tone = member.status && !member.status.leader ? "bad" : (toneOfRole[member.role] ?? "bad");
   const behind = cluster.readings.at(-1)?.members.find((each) => each.id === member.id)?.behind ?? 0;
   const { program = "", release = "" } = cluster.findings.members?.find((each) => each.id === member.id) ?? {};
   const status = member.status;

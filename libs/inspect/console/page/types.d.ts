@@ -76,6 +76,7 @@ interface Member {
   release?: string;
   status?: {
     version?: string;
+    leader?: number;
     raftTerm?: number;
     dbSize?: number;
     dbSizeInUse?: number;

@@ -224,7 +224,12 @@ void Member::assemble_apply_loop(AppliedState& state) {
       .on_leader_entry = [this](std::uint64_t term) { tasks_.post([this, term] { led_first_entry(term); }); },
       .on_new_term = [this] { tasks_.post([this] { timeouts_->answer_lost_proposals(); }); },
       .on_lease_revoked = [this](lease::LeaseId id) { tasks_.post([this, id] { primary_lessor_->revoked(id); }); },
-      .on_membership = [this](const Membership& membership) { peers().membership_changed(membership); },
+      .on_membership =
+          [this](const Membership& membership) {
+            peers().membership_changed(membership);
+            const MemberRecord* const own = membership.find(state_.member_id);
+            if (options_.config.shadow && own && !own->is_learner && own->client_urls.empty()) tasks_.post([this] { publisher_->publish_after_promotion(); });
+          },
       .on_removed =
           [this] {
             options_.logger.warn("this member has been removed from the cluster; it stops", {{"local-member-id", base::hex(boot_.member_id)}});

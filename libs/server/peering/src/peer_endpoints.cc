@@ -135,6 +135,14 @@ class PeerEndpoints : public std::enable_shared_from_this<PeerEndpoints> {
     if (!refuse_method(*exchange, "GET")) respond(*exchange, net::HttpResponse::json(200, encode_sums(cluster_.state().member_id, member_.apply_loop().state_sums().told())));
   }
 
+  /// For etcdppctl, because the member list has no client URL of a shadow.
+  void shadow_urls(net::HttpExchangePtr exchange) const {
+    if (refuse_method(*exchange, "GET")) return;
+    std::string text = base::hex(cluster_.state().member_id);
+    for (const config::Url& url : basics_.config.advertise_client_urls) text += " " + url.text();
+    answer(*exchange, 200, text);
+  }
+
   const Cluster& cluster() const { return cluster_; }
   static constexpr const char* kPromote = "/members/promote/";
 
@@ -200,6 +208,7 @@ void add_peer_endpoints(net::HttpServer& server, Member& member, const KeyHasher
   add_lease_batch_endpoint(server, member);
   server.handle("/downgrade/enabled", bind(&PeerEndpoints::downgrade_enabled));
   server.handle("/etcdpp/state-sums", bind(&PeerEndpoints::state_sums));
+  if (shadow != nullptr) server.handle("/etcdpp/shadow", bind(&PeerEndpoints::shadow_urls));
   server.handle("/version", [endpoints, shadow, held = member.basics().config.hold_cluster_version](net::HttpExchangePtr exchange) {
     if (shadow != nullptr && endpoints->cluster().state().shadow) return answer_as_version(endpoints->cluster(), std::move(exchange), shadow->version().text());
     answer_version(endpoints->cluster(), std::move(exchange), held);

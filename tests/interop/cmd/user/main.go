@@ -26,6 +26,7 @@ var (
 	cert      = flag.String("cert", "", "turns TLS on; SSL_CERT_FILE names the authority")
 	key       = flag.String("key", "", "the key of -cert")
 	rewatch   = flag.Bool("rewatch", false, "watch anew if the client gives up a watch, as it does when a proxy cancels the call")
+	discover  = flag.Duration("discover", 0, "how often the endpoints are taken from the member list; 0 is never")
 )
 
 type user struct {
@@ -39,6 +40,7 @@ type user struct {
 func connect() (*client, error) {
 	settings := config{
 		Endpoints:            strings.Split(*endpoints, ","),
+		AutoSyncInterval:     *discover,
 		DialKeepAliveTime:    10 * time.Second,
 		DialKeepAliveTimeout: time.Minute,
 	}
@@ -121,8 +123,12 @@ func (u *user) moveLargeValue(ctx context.Context) error {
 
 func (u *user) askStatus(ctx context.Context) error {
 	for _, endpoint := range u.client.Endpoints() {
-		if _, err := u.client.Status(ctx, endpoint); err != nil {
+		status, err := u.client.Status(ctx, endpoint)
+		if err != nil {
 			return err
+		}
+		if status.IsLearner {
+			return fmt.Errorf("the endpoint %s is a learner", endpoint)
 		}
 	}
 	return nil

@@ -1,14 +1,18 @@
 #include <algorithm>
+#include <limits>
 #include <ostream>
 #include <vector>
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/state/cluster_version.h>
 
 #include "cli/start_command.h"
 #include "findings/space.h"
+#include "probes/metrics_page.h"
+#include "probes/shadow_address.h"
 #include "session/cluster_survey.h"
 #include "session/session.h"
 #include "session/when_healthy.h"
@@ -32,8 +36,11 @@ While the shadow is a member:
 
 )";
 
+constexpr const char* kNoPlaceForLearner =
+    "the cluster allows no further learner; promote or remove one, or raise the voters' --max-learners";
+
 struct NewShadow {
-  std::string name = kDefaultShadowName;
+  std::string name = "shadow";
   std::vector<config::Url> peer_urls{};
   std::vector<config::Url> client_urls{};
   /// The arguments after `--`.
@@ -73,13 +80,6 @@ Outcome<NewShadow> parse_new_shadow(const Flags& flags) {
   if (shadow.client_urls.empty() && (shadow.peer_urls.front().unix_socket() || shadow.peer_urls.front().port() < 2))
     return fail(kBadArgs, "no client URL can be derived from this peer URL; give --client-urls");
   return shadow;
-}
-
-/// The port below the peer port. A shadow serves all keys, so it uses TLS if the voters do.
-config::Url default_client_url(const ClusterReport& report, config::Url peer) {
-  peer.host = peer.host.substr(0, peer.host.rfind(':') + 1) + std::to_string(peer.port() - 1);
-  peer.scheme = any_url_has_tls(urls_of_members(report, false)) ? "https" : "http";
-  return peer;
 }
 
 std::optional<std::string> obstacle_to_shadow(const ClusterReport& report, const std::string& name) {
@@ -177,17 +177,52 @@ std::string shadow_start_command(const Session& session, const ClusterReport& re
   return command.text();
 }
 
-Outcome<std::uint64_t> add_shadow_as_learner(Session& session, const ClusterReport& report, const NewShadow& shadow) {
-  const auto voter = serving_client(session, report);
-  if (!voter) return std::unexpected(voter.error());
+/// HashKV needs the same permission as MemberAdd. For a future revision, it reads no keys and writes nothing.
+Outcome<> check_may_add_members(const Session& session, client::Client& voter) {
+  etcdserverpb::HashKVRequest request;
+  request.set_revision(std::numeric_limits<std::int64_t>::max());
+  const auto hashed = voter.hash_kv(request, session.short_call());
+  if (hashed || obstacle_of_refusal(hashed.error()) == Obstacle::kRefusal) return {};
+  return fail(kError, "no shadow was added: " + client::description(hashed.error()) +
+                          "; the cluster has authentication on, so give --user with a user who has the role root");
+}
+
+/// The last --max-learners in a command line, or 0.
+std::size_t max_learners_in(const std::vector<std::string>& words) {
+  std::size_t limit = 0;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const std::size_t equals = words[i].find('=');
+    if (!words[i].starts_with('-') || !words[i].substr(0, equals).ends_with("-max-learners")) continue;
+    const bool is_apart = equals == std::string::npos && i + 1 < words.size();
+    const auto number = parse_int(is_apart ? words[i + 1] : words[i].substr(equals + 1), 0);
+    limit = static_cast<std::size_t>(std::max<std::int64_t>(number.value_or(0), 0));
+  }
+  return limit;
+}
+
+/// No call tells the voters' limit. /debug/vars has their flags, but neither their variables nor their files.
+Outcome<> check_place_for_learner(const Session& session, const ClusterReport& report, const NewShadow& shadow) {
+  const std::size_t learners = report.members.size() - report.voters();
+  if (learners == 0) return {};
+  const FetchedPage page = fetch_page(report.serving_endpoints().front(), "/debug/vars", session.tls(),
+                                      session.short_call().timeout.value_or(std::chrono::seconds(5)));
+  std::vector<std::string> words = shadow.server_flags;
+  if (auto variables = nlohmann::json::parse(page.text, nullptr, false); variables.is_object())
+    for (const nlohmann::json& word : variables["cmdline"])
+      if (word.is_string()) words.push_back(word.get<std::string>());
+  if (learners < max_learners_in(words)) return {};
+  return fail(kError,
+              std::string(kNoPlaceForLearner) +
+                  ". If a variable or a file gives them a higher limit, end this command with `-- --max-learners N`");
+}
+
+Outcome<std::uint64_t> add_shadow_as_learner(const Session& session, client::Client& voter, const NewShadow& shadow) {
   etcdserverpb::MemberAddRequest request;
   request.set_islearner(true);
   for (const config::Url& url : shadow.peer_urls) request.add_peerurls(url.text());
-  const auto added = when_healthy([&] { return (*voter)->member_add(request, session.short_call()); });
+  const auto added = when_healthy([&] { return voter.member_add(request, session.short_call()); });
   if (added) return added->member().id();
-  if (client::description(added.error()).contains("too many learner"))
-    return fail(kError,
-                "the cluster allows no further learner; promote or remove one, or raise the voters' --max-learners");
+  if (client::description(added.error()).contains("too many learner")) return fail(kError, kNoPlaceForLearner);
   return failed(added.error());
 }
 
@@ -198,20 +233,30 @@ Outcome<> run_shadow_add(Session& session) {
   if (!report) return std::unexpected(report.error());
   if (const auto obstacle = obstacle_to_shadow(*report, shadow->name))
     return fail(kError, "no shadow was added: " + base::printable(*obstacle));
-  if (shadow->client_urls.empty()) shadow->client_urls = {default_client_url(*report, shadow->peer_urls.front())};
+  // A shadow serves all keys, so it uses TLS if the voters do.
+  if (shadow->client_urls.empty())
+    shadow->client_urls = {
+        default_client_url(shadow->peer_urls.front(), any_url_has_tls(urls_of_members(*report, false)))};
   if (auto checked = check_shadow_addresses(session.flags, *report, *shadow); !checked) return checked;
+  const auto voter = serving_client(session, *report);
+  if (!voter) return std::unexpected(voter.error());
+  if (auto checked = check_may_add_members(session, **voter); !checked) return checked;
+  const bool dry_run = session.flags.boolean("dry-run");
+  if (auto checked = dry_run ? check_place_for_learner(session, *report, *shadow) : Outcome<>(); !checked)
+    return checked;
 
   std::int64_t snapshot_bytes = 0;
   for (const MemberAnswer& answer : report->members)
     if (answer.serves()) snapshot_bytes = std::max(snapshot_bytes, answer.status->dbsize());
   session.io.err << fmt::format(kShadowCosts, size_text(snapshot_bytes)) << std::flush;
-  if (session.flags.boolean("dry-run")) {
+  if (dry_run) {
     session.io.err << "This was a dry run, so nothing has changed. The command for the shadow would be:\n\n";
   } else {
-    const auto id = add_shadow_as_learner(session, *report, *shadow);
+    const auto id = add_shadow_as_learner(session, **voter, *shadow);
     if (!id) return std::unexpected(id.error());
     session.io.err << "Added the learner " << hex(*id) << " to cluster " << hex(report->cluster_id)
-                   << ". Start it with an empty data directory:\n\n";
+                   << ". To undo that, run `shadow remove " << hex(*id)
+                   << "`.\nStart it with an empty data directory:\n\n";
   }
   session.io.out << shadow_start_command(session, *report, *shadow) << "\n";
   return {};

@@ -1,6 +1,10 @@
 #include "shadow_commands.h"
 
+#include <algorithm>
+#include <chrono>
+#include <optional>
 #include <ostream>
+#include <thread>
 #include <vector>
 
 #include <etcdpp/base/bytes.h>
@@ -14,25 +18,30 @@
 namespace etcdpp::ctl {
 namespace {
 
-bool has_shadow_flag(const MemberAnswer& answer) {
-  return answer.metrics.shadow || answer.metrics.promoted_shadow;
-}
+/// A shadow is current if it applies within this time what was committed when the report began.
+constexpr std::chrono::seconds kMaxShadowLag{5};
+constexpr std::chrono::milliseconds kShadowLagPoll{500};
 
-/// The cluster does not record which learner is a shadow. One that does not respond is recognized by the default name,
-/// or by having no name because it has never started.
+/// A learner that has never started may be anybody's, such as that of `kubeadm join`, so the user must name it.
 Outcome<const MemberAnswer*> find_shadow(const Session& session, const ClusterReport& report) {
   if (session.arguments().size() > 1) return fail(kBadArgs, "give at most one name or member id");
-  if (session.arguments().size() == 1) return find_member(report, session.arguments().front());
-  std::vector<const MemberAnswer*> candidates;
-  for (const MemberAnswer& answer : report.members) {
-    const std::string& name = answer.member.name();
-    if (has_shadow_flag(answer) || (answer.member.islearner() && (name.empty() || name == kDefaultShadowName)))
-      candidates.push_back(&answer);
+  if (session.arguments().size() == 1) {
+    if (session.arguments().front().empty()) return fail(kBadArgs, "the name of the shadow is empty");
+    return find_member(report, session.arguments().front());
   }
+  std::vector<const MemberAnswer*> candidates;
+  for (const MemberAnswer& answer : report.members)
+    if (answer.is_shadow() || answer.metrics.promoted_shadow) candidates.push_back(&answer);
+  // A former shadow may still have its flag.
+  if (std::ranges::any_of(candidates, &MemberAnswer::is_shadow))
+    std::erase_if(candidates, [](const MemberAnswer* answer) { return !answer->is_shadow(); });
   if (candidates.size() == 1) return candidates.front();
   const std::string list = report.command().word("member").word("list").text();
   if (candidates.empty())
-    return fail(kError, "no shadow was found; if it is not running, give its name or id from `" + list + "`");
+    return fail(kError,
+                "no shadow was found; if a learner is a shadow that has never started or is not running, give "
+                "its id from `" +
+                    list + "`");
   return fail(kBadArgs, "several members may be the shadow; give its name or id from `" + list + "`");
 }
 
@@ -61,22 +70,45 @@ Outcome<> run_shadow_remove(Session& session) {
   return {};
 }
 
+Outcome<const MemberAnswer*> find_readable_shadow(const Session& session, const ClusterReport& report) {
+  auto found = find_shadow(session, report);
+  if (!found) return found;
+  const MemberAnswer& shadow = **found;
+  const std::string name = base::printable(shadow.subject());
+  if (shadow.is_unlocated_shadow()) return fail(kError, name + " cannot be found: " + base::printable(shadow.error));
+  if (shadow.metrics.id == 0)
+    return fail(kError, "the metrics of " + name + " cannot be read; `" + report.command().word("status").text() +
+                            "` shows why. If it has another client URL, add that to --endpoints");
+  if (!shadow.metrics.shadow && !shadow.metrics.promoted_shadow)
+    return fail(kError, name + " does not run with --shadow");
+  return found;
+}
+
 Outcome<> run_shadow_report(Session& session) {
   const std::string& format = session.flags.text("write-out");
   if (format != "simple" && format != "table" && format != "json")
     return fail(kBadFeature, format + " not supported as output format");
-  const auto report = ask_members(session);
-  if (!report) return std::unexpected(report.error());
-  const auto found = find_shadow(session, *report);
-  if (!found) return std::unexpected(found.error());
-  const MemberAnswer& shadow = **found;
-  if (shadow.metrics.id == 0)
-    return fail(kError, "the metrics of " + base::printable(shadow.subject()) + " cannot be read; `" +
-                            report->command().word("status").text() + "` shows why");
-  if (!has_shadow_flag(shadow)) return fail(kError, base::printable(shadow.subject()) + " does not run with --shadow");
-  session.io.out << (format == "json" ? shadow_report_json(*report, shadow) : shadow_report_text(*report, shadow));
-  if (shadow.diverged() || shadow.metrics.shadow_dissenting_voters > 0) return fail(kError, "");
-  return {};
+  ClusterSurvey survey(session);
+  std::optional<std::uint64_t> awaited_index;
+  for (std::chrono::steady_clock::time_point deadline;; std::this_thread::sleep_for(kShadowLagPoll)) {
+    const bool is_last = awaited_index && std::chrono::steady_clock::now() >= deadline;
+    const auto report = with_members(survey.ask(session.short_call()));
+    if (!report) return std::unexpected(report.error());
+    const auto found = find_readable_shadow(session, *report);
+    if (!found) return std::unexpected(found.error());
+    const MemberAnswer& shadow = **found;
+    if (!awaited_index) {
+      awaited_index = committed_index(*report);
+      deadline = std::chrono::steady_clock::now() + kMaxShadowLag;
+    }
+    const std::string lag = shadow_lag(*report, shadow, *awaited_index);
+    if (!lag.empty() && !is_last) continue;
+    session.io.out << (format == "json" ? shadow_report_json : shadow_report_text)(*report, shadow, lag);
+    if (!lag.empty())
+      return fail(kError, "the shadow is not current; `" + report->command().word("status").text() + "` shows why");
+    if (shadow.diverged() || shadow.metrics.shadow_dissenting_voters > 0) return fail(kError, "");
+    return {};
+  }
 }
 
 Command shadow_remove_command() {
@@ -86,8 +118,8 @@ Command shadow_remove_command() {
       .summary = "Removes the shadow from the cluster",
       .arguments = "[name or member id]",
       .details =
-          "Removes the shadow, whether it is running or not. Without an argument, that is the member that runs with\n"
-          "--shadow, or a learner that is named \"shadow\" or has never started. It never removes a voter.",
+          "Removes the shadow, whether it is running or not. Without an argument, it removes only a member that is\n"
+          "known to be a shadow, so give the id of one that has never started. It never removes a voter.",
       .examples = "$ etcdppctl shadow remove",
       .flags = {},
       .run = run_shadow_remove,
@@ -103,8 +135,8 @@ Command shadow_report_command() {
       .arguments = "[name or member id]",
       .details =
           "Shows the revisions that the shadow has compared, any difference, and its memory and database beside the\n"
-          "voters'. It starts no comparison. The exit code is 1 if there is a difference, or the shadow does not "
-          "respond.",
+          "voters'. It starts no comparison. The exit code is 1 if there is a difference, or if the shadow does not\n"
+          "respond, is cut off, or is far behind.",
       .examples = "$ etcdppctl shadow report\n$ etcdppctl shadow report -w json",
       .flags = {},
       .run = run_shadow_report,

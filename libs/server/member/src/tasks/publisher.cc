@@ -15,22 +15,21 @@
 namespace etcdpp::server {
 
 void Publisher::publish_attributes() {
-  if (ports_.member.published || std::exchange(publishing_, true)) return;
+  if (!is_due() || std::exchange(publishing_, true)) return;
   ETCDPP_FAILPOINT("beforePublishing");
   membershippb::ClusterMemberAttrSetRequest request;
   request.set_member_id(ports_.member.member_id);
   request.mutable_member_attributes()->set_name(ports_.config.name);
-  std::vector<std::string> urls;
-  urls.reserve(ports_.config.advertise_client_urls.size());
-  for (const config::Url& url : ports_.config.advertise_client_urls) urls.push_back(url.text());
+  const auto urls =
+      ports_.member.shadow ? std::vector<std::string>() : config::url_texts(ports_.config.advertise_client_urls);
   for (const std::string& url : urls) request.mutable_member_attributes()->add_client_urls(url);
   ports_.propose(RequestField::kClusterMemberAttrSet, request.SerializeAsString(),
                  [this, urls](base::Result<ResponseMessage> applied) {
-                   if (ports_.member.published) return;
+                   publishing_ = false;
+                   if (!is_due()) return;
                    if (!applied) {
                      ports_.logger.warn("failed to publish local member to cluster through raft",
                                         {{"error", applied.error().message()}});
-                     publishing_ = false;
                      if (applied.error().code != Errc::kStopped)
                        ports_.tasks.run_later(kOwnRetryPause, [this] { publish_attributes(); });
                      return;
@@ -43,6 +42,9 @@ void Publisher::publish_attributes() {
                         {"cluster-id", base::hex(ports_.member.cluster_id)},
                         {"publish-timeout", config::go_duration(ports_.config.request_timeout())}});
                    if (!ports_.member.published.exchange(true) && ports_.on_ready) ports_.on_ready();
+                   if (!urls.empty()) urls_missing_ = false;
+                   // The promotion may have come while the proposal without URLs was pending.
+                   publish_attributes();
                  });
 }
 

@@ -14,6 +14,8 @@ namespace etcdpp::server {
 
 /// Tells the cluster this member's name and client URLs. Once that entry is applied, the member may serve clients.
 ///
+/// A shadow publishes only its name, because clients would send requests to its URLs. They follow after a promotion.
+///
 /// Threads: the task loop.
 class Publisher {
  public:
@@ -36,10 +38,18 @@ class Publisher {
     publishing_ = false;
     publish_attributes();
   }
+  /// Call this whenever the membership has a former shadow as a voter without client URLs.
+  void publish_after_promotion() {
+    urls_missing_ = !ports_.config.advertise_client_urls.empty();
+    if (ports_.member.published) publish_attributes();
+  }
 
  private:
+  bool is_due() const { return !ports_.member.published || urls_missing_; }
+
   Ports ports_;
   bool publishing_ = false;  // our attributes are proposed, or will be
+  bool urls_missing_ = false;
 };
 
 }  // namespace etcdpp::server

@@ -72,6 +72,30 @@ TEST_CASE_FIXTURE(TaskBench, "publisher: one proposal at a time, repeated after 
   CHECK(proposals.size() == 2);
 }
 
+TEST_CASE_FIXTURE(TaskBench, "publisher: a shadow publishes its client URLs only after its promotion") {
+  const config::Config config;
+  Publisher publisher({config, member, tasks, base::null_logger(), propose(), {}});
+  const auto urls_in = [this](std::size_t proposal) {
+    membershippb::ClusterMemberAttrSetRequest request;
+    REQUIRE(request.ParseFromString(proposals.at(proposal).request));
+    return request.member_attributes().client_urls_size();
+  };
+  member.shadow = true;
+  publisher.publish_attributes();
+  CHECK(urls_in(0) == 0);
+  member.shadow = false;
+  publisher.publish_after_promotion();
+  // The callback adds a proposal, which moves the others.
+  std::exchange(proposals[0].done, {})(ResponseMessage{});
+  CHECK(urls_in(1) == 1);
+  proposals[1].done(base::Error(Errc::kTimeout));
+  pass(kOwnRetryPause);
+  CHECK(urls_in(2) == 1);
+  proposals[2].done(ResponseMessage{});
+  publisher.publish_attributes();
+  CHECK(proposals.size() == 3);
+}
+
 TEST_CASE_FIXTURE(TaskBench, "publisher: it does not wait for a proposal that a snapshot may contain") {
   const config::Config config;
   Publisher publisher({config, member, tasks, base::null_logger(), propose(), {}});

@@ -115,6 +115,27 @@ bool was_just_restored(Questions& questions, const RunningCluster& cluster) {
   return restored;
 }
 
+/// Whether other members bootstrapped the cluster without `self`. The cluster ID is a hash of the first members' IDs, so
+/// this is known as long as they all are members.
+bool was_added_later(const RunningCluster& cluster, std::uint64_t self) {
+  constexpr std::size_t kMaxMembers = 12;
+  const std::size_t count = std::min(cluster.members.size(), kMaxMembers);
+  for (std::size_t chosen = 1; chosen < std::size_t{1} << count; ++chosen) {
+    std::vector<std::uint64_t> ids;
+    for (std::size_t i = 0; i < count; ++i)
+      if ((chosen >> i & 1) != 0) ids.push_back(cluster.members[i].id);
+    const std::uint64_t id = config::cluster_id(ids);
+    if (id == cluster.id || config::is_restored_cluster_id(cluster.id, id)) return !std::ranges::count(ids, self);
+  }
+  return false;
+}
+
+/// A shadow publishes only its name, and lacks client URLs also if it was promoted while it was down. But the first
+/// members of a cluster, also of a restored one, have their names before they have run.
+bool has_run(const config::Config& config, const RunningCluster& cluster, const MemberRecord& self) {
+  return !self.client_urls.empty() || (self.started() && (self.is_learner || config.shadow || was_added_later(cluster, self.id)));
+}
+
 /// A member that `member add` has made room for must not found a cluster. Unlike the first members, it has no name before it has run.
 base::Result<> check_not_added(const config::Config& config, const RunningCluster& cluster, std::uint64_t id_by_flags) {
   const std::vector<std::string> urls = config::url_texts(config.initial_advertise_peer_urls);
@@ -186,10 +207,9 @@ base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, s
                                                       "the cluster first, or correct --initial-cluster. If the cluster has never run, start with --initial-cluster-state=new",
                                                       fmt::join(urls, ", ")));
   ETCDPP_ASSIGN(const MemberRecord self, when_names_resolve(logger, [&](const auto& resolve) { return find_self(config, flags, *cluster, resolve); }));
-  if (config.shadow && self.is_learner && !self.client_urls.empty())
+  if (config.shadow && self.is_learner && has_run(config, *cluster, self))
     return base::Error(Errc::kCannotJoin, "this shadow has run before, and its data directory is not here").with_next_step(way_to_replace_shadow(config));
-  // The first members of a cluster, also of a restored one, have their names before they have run.
-  if (!self.client_urls.empty())
+  if (has_run(config, *cluster, self))
     return base::Error(Errc::kCannotJoin, fmt::format("member {0:x} has already been running as \"{1}\", and its data directory is not here. Without it, the member would not "
                                                       "know what it has promised to the others. Give back the directory, or replace the member with "
                                                       "`etcdppctl member replace {0:x}`", self.id, self.name));
