@@ -55,6 +55,8 @@ def other_learners(cluster):
     cluster.start("shadow", flags | own_port, peer_port=port).must_be_ready()
     for extra in (["--dry-run"], []):
         check("the learners' limit is found", "no further learner" in cluster.add_shadow("other", *extra, code=1))
+    limit = ("--dry-run", "--peer-urls", "http://127.0.0.1:2", "--", "--max-learners=2")
+    cluster.command("shadow", "add", "other", *limit)
     cluster.stop("shadow")
     check("its name makes no shadow", "no shadow was found" in cluster.command("shadow", "remove", code=1)[1])
     cluster.command("shadow", "remove", f"{learner:x}")

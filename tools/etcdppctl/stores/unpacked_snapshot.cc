@@ -36,7 +36,8 @@ base::Error with_advice(const base::Error& error, const std::string& address) {
 
 bool needs_unpacking(const std::string& address) {
   if (objects::is_in_bucket(address)) return true;
-  if (std::error_code unknown; !std::filesystem::is_regular_file(address, unknown)) return address.contains("://");
+  if (!base::posix_env().exists(address)) return address.contains("://");  // open_store() explains such a URL
+  if (std::error_code unknown; !std::filesystem::is_regular_file(address, unknown)) return false;
   const auto file = base::posix_env().open(address, base::OpenMode::kReadOnly);
   base::Bytes beginning(packing::kMagicBytes, '\0');
   return file && (*file)->read_at(0, beginning.data(), beginning.size()) && packing::is_packed(beginning);

@@ -6,7 +6,14 @@ import { plot } from "./plot.js";
 import { Pane, failure, figures, finding, notice, progress, sized, table } from "./widgets.js";
 
 /** @type {Record<string, Tone>} */
-const toneOfRole = { leader: "good", follower: "plain", learner: "plain", shadow: "plain", "not started": "warn", unknown: "warn" };
+const toneOfRole = {
+  leader: "good",
+  follower: "plain",
+  learner: "plain",
+  shadow: "plain",
+  "not started": "warn",
+  unknown: "warn",
+};
 
 /** @param {Cluster} cluster */
 function verdict({ findings, examined }) {
