@@ -70,8 +70,7 @@ TEST_CASE("go text: ids and durations") {
   CHECK(go_duration(std::chrono::seconds(-5)) == "-5s");
 }
 
-TEST_CASE("go text: numbers and durations are read with Go's complaints") {
-
+TEST_CASE("go text: numbers are read with Go's complaints") {
   CHECK(parse_int("-9223372036854775808", 10).value() == std::numeric_limits<std::int64_t>::min());
   CHECK(parse_int("77e6a204a7224d33", 16).value() == 0x77e6a204a7224d33);
   CHECK(parse_int("0x10", 0).value() == 16);
