@@ -29,6 +29,7 @@ constexpr std::string_view kShadowCosts = R"(A shadow costs the cluster:
   - One HashKV on a follower every five minutes, if the database is smaller than 100 MB.
 Do not add it if a deployer promotes or removes learners by itself, as k3s, RKE2, Cluster API and
 etcd operators may. A promoted shadow counts towards the quorum.
+If etcd 3.5 runs with --enable-v2, any write of the v2 API stops the shadow. Health probes do not.
 While the shadow is a member:
   - etcd's corruption checks log warnings about it, and may name a corrupt voter as member 0.
   - If it is down, the cluster's version cannot change, so an upgrade does not complete.
