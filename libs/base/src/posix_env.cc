@@ -1,5 +1,6 @@
 #include <dirent.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -9,7 +10,6 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
-#include <filesystem>
 
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/error_category.h>
@@ -21,6 +21,31 @@ namespace etcdpp::base {
 namespace {
 
 std::string message_of(int) { return "file is locked by another process"; }
+
+/// Removes a file or a tree in one pass, without following links. Returns 0 or the first errno.
+/// std::filesystem::remove_all would never end where deleting an open file only gives it a new name.
+int remove_entry(int parent, const char* name) {
+  const int fd = ::openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+  if (fd < 0 && errno != ENOTDIR && errno != ELOOP) return errno == ENOENT ? 0 : errno;
+  int failure = 0;
+  if (fd >= 0) {
+    DIR* const dir = ::fdopendir(fd);
+    if (dir == nullptr) {
+      failure = errno;
+      ::close(fd);
+      return failure;
+    }
+    std::vector<std::string> names;
+    while (const dirent* entry = ::readdir(dir)) names.emplace_back(entry->d_name);
+    for (const std::string& inner : names) {
+      const int result = inner == "." || inner == ".." ? 0 : remove_entry(fd, inner.c_str());
+      if (failure == 0) failure = result;
+    }
+    ::closedir(dir);
+  }
+  if (failure != 0) return failure;
+  return ::unlinkat(parent, name, fd >= 0 ? AT_REMOVEDIR : 0) == 0 || errno == ENOENT || errno == ENOTDIR ? 0 : errno;
+}
 
 class PosixFile final : public File {
  public:
@@ -214,9 +239,14 @@ class PosixEnv final : public Env {
   }
 
   Result<> remove_tree(const std::string& path) override {
-    std::error_code failed;
-    std::filesystem::remove_all(path, failed);
-    if (failed) return Error(failed, path);
+    // FUSE and NFS rename a deleted file while it is open, and notice only a moment later that it was closed.
+    constexpr int kMaxPasses = 50;
+    int failure = remove_entry(AT_FDCWD, path.c_str());
+    for (int pass = 1; pass < kMaxPasses && (failure == ENOTEMPTY || failure == EBUSY); ++pass) {
+      ::poll(nullptr, 0, 20);
+      failure = remove_entry(AT_FDCWD, path.c_str());
+    }
+    if (failure != 0) return errno_error(failure, path);
     return {};
   }
 

@@ -128,16 +128,18 @@ base::Result<> Staging::remove_leftover(const std::string& path) {
     return base::Error(Errc::kExists,
                        "a restore would work in " + path + ", but something else is there; move it away");
   removed_.push_back(path);
-  return clear(path, lock.get());
+  return clear(path, std::move(lock));
 }
 
-base::Result<> Staging::clear(const std::string& path, base::File* lock) {
+base::Result<> Staging::clear(const std::string& path, std::unique_ptr<base::File> lock) {
   if (lock) ETCDPP_TRY(take_back(env_, *lock, {data_dir_, member_dir_, wal_dir_}));
   // The lock file is the first to come and the last to go, because it says whose place this is.
   ETCDPP_ASSIGN(const auto names, env_.list(path));
   for (const std::string& name : names)
     if (name != kLockName) ETCDPP_TRY(env_.remove_tree(below(path, name)));
   ETCDPP_TRY(env_.sync_directory(path));
+  // On FUSE and NFS, a directory cannot be removed while a file in it is open.
+  lock.reset();
   return env_.remove_tree(path);
 }
 
@@ -167,8 +169,8 @@ base::Result<> Staging::take_places() {
 
 Staging::~Staging() {
   // The notes in the place of the data speak of the place of the log, so that stays for as long as they do.
-  if (data_.lock && !clear(data_.path, data_.lock.get())) return;
-  if (log_.lock) static_cast<void>(clear(log_.path, log_.lock.get()));
+  if (data_.lock && !clear(data_.path, std::move(data_.lock))) return;
+  if (log_.lock) static_cast<void>(clear(log_.path, std::move(log_.lock)));
 }
 
 base::Result<> Staging::plan(const std::string& from, const std::string& to, std::vector<Renaming>& renamings) const {

@@ -77,7 +77,7 @@ class Staging {
   base::Result<> remove_leftover(const std::string& path);
   base::Result<> take_places();
   base::Result<> take(Place& place, const std::string& path);
-  base::Result<> clear(const std::string& path, base::File* lock);
+  base::Result<> clear(const std::string& path, std::unique_ptr<base::File> lock);
   /// Adds the renamings after which `to` has what `from` has now.
   base::Result<> plan(const std::string& from, const std::string& to, std::vector<Renaming>& renamings) const;
 

@@ -24,6 +24,8 @@ struct PastSearch {
   const FetchedPast& fetched;
   const std::vector<std::string>& paths;
   exchange::RowSource& rows;
+  /// The place of the working database, which stays open for `rows`.
+  const std::string& replay_directory;
   const base::Clock& clock;
   base::ProgressBar& progress;
 
@@ -34,7 +36,7 @@ struct PastSearch {
     ETCDPP_ASSIGN(report.history,
                   recovery::read_history(env, paths, wish.state, how_much, scratch, progress, fetched.directories));
     add_times(report.history.times);
-    recovery::PastStates states(env, clock, report.history, scratch, progress);
+    recovery::PastStates states(env, clock, report.history, replay_directory, progress);
     ETCDPP_ASSIGN(report.doubts, states.check_snapshots());
     if (!fetched.time_uncertainty.empty()) report.doubts.push_back(fetched.time_uncertainty);
     std::ranges::move(recovery::doubts_about_history(report.history.members), std::back_inserter(report.doubts));
@@ -142,7 +144,7 @@ base::Result<PastReport> find_past_state(PastSources& sources, const PastWish& w
   paths.insert(paths.end(), fetched.directories.begin(), fetched.directories.end());
   paths.insert(paths.end(), sources.files.begin(), sources.files.end());
 
-  const PastSearch search{wish, fetched, paths, rows, clock, progress};
+  const PastSearch search{wish, fetched, paths, rows, scratch, clock, progress};
   auto found = search.run(may_skip_chapters ? kNeeded : kAll, work.path() + "/first");
   // Perhaps the moments have misled. If not, this gives the better message.
   if (!found && may_skip_chapters) found = search.run(kAll, work.path() + "/all");
@@ -161,12 +163,6 @@ base::Result<PastReport> find_past_state(PastSources& sources, const PastWish& w
     if (fetched.shortfall && error.code == recovery::Errc::kUnreachable)
       error.context += ". From the archive alone, " + fetched.shortfall->context;
     return error;
-  }
-  // The working database can become that of the new member, so it must outlive `work`.
-  if (!rows.file.empty()) {
-    const std::string kept = scratch + "/replayed.lmdb";
-    ETCDPP_TRY(base::posix_env().rename(rows.file, kept));
-    rows.file = kept;
   }
   name_objects(*found, sources);
   if (sources.timeline != nullptr) {

@@ -19,7 +19,7 @@ constexpr auto kLookEvery = std::chrono::milliseconds(20);
 
 /// Removes the directory if a killed process has left it, and nobody has used it for anything else.
 base::Result<> remove_leftover(base::Env& env, const std::string& path, const std::vector<std::string>& inputs) {
-  const auto lock = env.open(path + "/" + kLockName, base::OpenMode::kReadWrite);
+  auto lock = env.open(path + "/" + kLockName, base::OpenMode::kReadWrite);
   if (!lock || recovery::real_path(env, path) != path) return {};
   if (auto locked = (*lock)->lock(false); !locked) {
     if (locked.error().code != base::EnvErrc::kLocked) return locked;
@@ -30,6 +30,7 @@ base::Result<> remove_leftover(base::Env& env, const std::string& path, const st
   const auto is_here = [&](const std::string& input) { return recovery::is_within(recovery::real_path(env, input), path); };
   if (!std::ranges::all_of(names, is_ours) || std::ranges::any_of(inputs, is_here)) return {};
   ETCDPP_TRY(env.remove_tree(path + "/" + kWorkName));
+  lock->reset();
   return env.remove_tree(path);
 }
 
@@ -64,7 +65,11 @@ base::Result<> ScratchDirectory::take(const std::string& stem, const std::string
   return {};
 }
 
-ScratchDirectory::~ScratchDirectory() { interruption_.pass_on_at_end(); }
+ScratchDirectory::~ScratchDirectory() {
+  // This can take long, so it happens while the lock still keeps other processes away.
+  if (directory_) static_cast<void>(without_interruption([this] { return env_.remove_tree(path_); }));
+  interruption_.pass_on_at_end();
+}
 
 base::Result<> ScratchDirectory::publish(const std::string& finished) const {
   if (!env_.exists(result_)) {

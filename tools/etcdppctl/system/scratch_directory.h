@@ -65,8 +65,9 @@ class ScratchDirectory {
   const std::string result_;
   Interruption interruption_;
   recovery::NewDirectories parents_{env_};
-  std::unique_ptr<base::File> lock_;
   std::optional<base::TemporaryDirectory> directory_;
+  /// It is closed first, because FUSE and NFS cannot remove a directory with an open file.
+  std::unique_ptr<base::File> lock_;
   std::string path_, warning_;
   /// Held during what must not be interrupted.
   std::mutex busy_;
