@@ -15,11 +15,13 @@ import socket
 import subprocess
 import sys
 import tempfile
+import threading
 from pathlib import Path
 
-from buckets import KEY, SECRET, Minio, Proxy, fields, program_named
+from buckets import KEY, SECRET, Exchange, Minio, Proxy, fields, program_named
 from certificates import LOOPBACK, Authority
 from member import Member, check, check_equal, end, free_port, wait_until
+from moments import await_archived
 from own_network import enter_own_network
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -90,6 +92,40 @@ def metadata_services():
         service.rule = version_1
         ctl("IMDSv1 works", env)
         ctl("IMDSv1 can be forbidden", env | {"AWS_EC2_METADATA_V1_DISABLED": "true"}, says="404", fails=True)
+
+        asked, released = [], threading.Event()
+
+        def silent(request):
+            asked.append(request.command)
+            released.wait(300)
+            request.hang_up()
+
+        service.rule = lambda request: silent(request) if request.command == "PUT" else version_1(request)
+        ctl("IMDSv1 works beyond the hop limit", env | {"AWS_METADATA_SERVICE_TIMEOUT": "3"})
+        service.rule = silent
+        asked.clear()
+        settings = f"[default]\nec2_metadata_service_endpoint={service.url}\nmetadata_service_num_attempts=2\n"
+        ctl("a silent service is given up", configured(settings), says="instance metadata at", fails=True)
+        check_equal("it was asked as often as the profile says", asked, ["PUT", "GET", "GET"])
+        released.set()
+
+        def refuse_once(request):
+            if request.command != "PUT":
+                return request.pass_on()
+            service.rule, store.rule = (lambda it: it.answer(503)), Exchange.pass_on
+            return request.refuse(403, "AccessDenied")
+
+        service.rule = version_2
+        with Proxy(minio) as store:
+            flags = {"--wal-archive": "s3://tests/by-role", "--wal-archive-interval": "50ms"}
+            own = minio.env | store.env | env | {"AWS_METADATA_SERVICE_TIMEOUT": "60"}
+            archiver = Member(CTL, SERVER, str(work / "role.etcd"), flags, env=own).must_be_ready()
+            await_archived(archiver)
+            store.rule = refuse_once
+            archiver.ctl("put", "a", "b")
+            await_archived(archiver)
+            archiver.end()
+            check("valid keys survive a refusal", "AccessDenied" in archiver.log(), archiver.log())
 
 
 def proxies():

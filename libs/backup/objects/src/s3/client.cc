@@ -116,7 +116,7 @@ base::Result<Answer> BucketClient::send_corrected(const Request& request, Creden
     }
     denied = may_have_expired(answer);
     if (denied && !std::exchange(renewed, true)) {
-      source.forget();
+      source.renew_soon();
       ETCDPP_ASSIGN(const Credentials newest, source.get(clock_.wall_milliseconds()));
       if (std::exchange(credentials, newest) != newest) continue;
     }

@@ -1,5 +1,6 @@
 #include "credential_plan.h"
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <utility>
@@ -19,6 +20,8 @@ using PlanResult = base::Result<CredentialPlan>;
 using MaybePlan = std::optional<PlanResult>;
 
 constexpr std::size_t kMaxRoles = 16;
+/// The limit for the seconds and for the attempts of a request to the instance metadata service.
+constexpr std::uint64_t kMaxMetadataCount = 1000;
 constexpr std::string_view kEcsAgent = "169.254.170.2";
 
 base::Error bad_profile(const Profile& profile, const std::string& why) {
@@ -96,15 +99,26 @@ MaybePlan container_agent(const Variables& variable) {
                                        variable("AWS_CONTAINER_AUTHORIZATION_TOKEN")}};
 }
 
+/// `profile` is the selected one, also at the end of a chain of roles.
 MaybePlan instance_metadata(const Variables& variable, const Profile& profile) {
-  const std::string url = variable("AWS_EC2_METADATA_SERVICE_ENDPOINT");
+  const auto value = [&](const std::string& name) {
+    const std::string given = variable("AWS_" + name);
+    return given.empty() ? profile[lower_case(name)] : given;
+  };
+  const auto count = [&value](const std::string& name) {
+    return static_cast<unsigned>(std::clamp<std::uint64_t>(parse_size(value(name)).value_or(1), 1, kMaxMetadataCount));
+  };
+  const std::string url = value("EC2_METADATA_SERVICE_ENDPOINT");
   if (url.empty() || is_true(variable("AWS_EC2_METADATA_DISABLED"))) return std::nullopt;
   const auto server = parse_endpoint(url);
   if (!server)
-    return base::Error(Errc::kBadSettings, "AWS_EC2_METADATA_SERVICE_ENDPOINT is not a URL such as http://HOST");
-  const std::string no_v1 = variable("AWS_EC2_METADATA_V1_DISABLED");
-  return CredentialPlan{
-      InstanceMetadata{*server, !is_true(no_v1.empty() ? profile["ec2_metadata_v1_disabled"] : no_v1)}};
+    return base::Error(
+        Errc::kBadSettings,
+        "AWS_EC2_METADATA_SERVICE_ENDPOINT or ec2_metadata_service_endpoint is not a URL such as http://HOST");
+  return CredentialPlan{InstanceMetadata{.server = *server,
+                                         .allow_v1 = !is_true(value("EC2_METADATA_V1_DISABLED")),
+                                         .timeout = std::chrono::seconds(count("METADATA_SERVICE_TIMEOUT")),
+                                         .attempts = count("METADATA_SERVICE_NUM_ATTEMPTS")}};
 }
 
 /// The credentials that a profile has without the help of another one.
@@ -120,7 +134,7 @@ MaybePlan own_credentials(const Variables& variable, const Profile& profile) {
   return CredentialPlan{CredentialProcess{*command}};
 }
 
-PlanResult named_source(const Variables& variable, const Profile& profile) {
+PlanResult named_source(const Variables& variable, const Profile& profile, const Profile& selected) {
   const std::string source = lower_case(profile["credential_source"]);
   const auto needs = [&profile](const std::string& what) {
     return bad_profile(profile, "credential_source needs " + what);
@@ -130,7 +144,7 @@ PlanResult named_source(const Variables& variable, const Profile& profile) {
     return container_agent(variable).value_or(
         needs("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI or AWS_CONTAINER_CREDENTIALS_FULL_URI"));
   if (source == "ec2instancemetadata")
-    return instance_metadata(variable, profile)
+    return instance_metadata(variable, selected)
         .value_or(needs("AWS_EC2_METADATA_SERVICE_ENDPOINT, without AWS_EC2_METADATA_DISABLED"));
   return needs("the value Environment, EcsContainer or Ec2InstanceMetadata");
 }
@@ -139,7 +153,8 @@ bool assumes_role(const Profile& profile) {
   return !profile["role_arn"].empty() && profile["web_identity_token_file"].empty();
 }
 
-PlanResult role_chain(const Variables& variable, const AwsFiles& files, Profile profile) {
+PlanResult role_chain(const Variables& variable, const AwsFiles& files, const Profile& selected) {
+  Profile profile = selected;
   std::vector<Role> roles;
   std::set<std::string> visited;
   MaybePlan plan;
@@ -155,7 +170,7 @@ PlanResult role_chain(const Variables& variable, const AwsFiles& files, Profile 
     roles.insert(roles.begin(), Role{profile["role_arn"], profile["role_session_name"], profile["external_id"],
                                      parse_size(duration) ? duration : ""});
     if (source.empty()) {
-      plan = named_source(variable, profile);
+      plan = named_source(variable, profile, selected);
     } else if (auto next = files.find(source, Rules::kAll); !next) {
       return bad_profile(profile, "its source_profile " + base::go_quote(source) + " does not exist");
     } else if (assumes_role(*next) && (*next)["aws_access_key_id"].empty()) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <variant>
 #include <vector>
@@ -46,6 +47,9 @@ struct ContainerAgent {
 struct InstanceMetadata {
   Endpoint server;
   bool allow_v1 = true;
+  /// For each request.
+  std::chrono::seconds timeout{1};
+  unsigned attempts = 1;
   friend bool operator==(const InstanceMetadata&, const InstanceMetadata&) = default;
 };
 
@@ -57,7 +61,7 @@ struct CredentialPlan {
 };
 
 /// Chooses the source in botocore's order (docs/reference/s3.md). It reads AWS's files unless the variables have keys,
-/// but runs and contacts nothing. A plan has a metadata address only if a variable asks for it.
+/// but runs and contacts nothing. A plan has a metadata address only if a setting names it.
 /// Errors: kBadSettings. Limit: 16 roles.
 base::Result<CredentialPlan> plan_credentials(const Variables& variable, Rules rules);
 

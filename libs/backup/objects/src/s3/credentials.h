@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <optional>
 
 #include <etcdpp/base/result.h>
@@ -14,7 +15,7 @@
 namespace etcdpp::objects {
 
 /// Provides the credentials for each request. AWS's files are read each time, so rotating keys needs no restart.
-/// Temporary credentials are renewed five minutes before they expire. If that fails, they are used until they expire.
+/// Temporary credentials are renewed 15 minutes before they expire. If that fails, they are used until they expire.
 ///
 /// Ownership: the arguments must outlive it. Errors: those of errc.h.
 class CredentialSource {
@@ -24,8 +25,10 @@ class CredentialSource {
 
   base::Result<CredentialPlan> plan() const { return plan_credentials(options_.variable, rules_); }
   base::Result<Credentials> get(std::int64_t wall_milliseconds);
-  /// Drops the cached credentials, so that the next get() fetches new ones.
-  void forget() { cached_.reset(); }
+  /// Makes the next get() try to fetch new credentials. A refusal may have other causes, so the cached ones stay.
+  void renew_soon() {
+    if (cached_) cached_->renewal_milliseconds = std::numeric_limits<std::int64_t>::min();
+  }
   /// Starts with the credentials that `other` has fetched.
   void copy_cache(const CredentialSource& other) { cached_ = other.cached_; }
 

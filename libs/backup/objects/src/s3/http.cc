@@ -73,6 +73,7 @@ class SocketHttp final : public Http {
                                  .target = call.target,
                                  .headers = {call.headers.begin(), call.headers.end()},
                                  .timeouts = kBucketTimeouts};
+    if (call.timeout) request.timeouts = {.connect = *call.timeout, .read = *call.timeout, .write = *call.timeout};
     if (call.proxy)
       request.proxy = net::HttpsProxy{call.proxy->server.host(), call.proxy->server.port(), call.proxy->login};
     if (call.body.size() > 0) request.shared.push_back(call.body);

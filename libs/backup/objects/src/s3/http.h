@@ -42,6 +42,8 @@ struct HttpCall {
   std::function<bool()> cancelled;
   /// The proxy is used only for https.
   std::optional<Proxy> proxy{};
+  /// If set, it replaces the usual limits for connecting and for the server's silence.
+  std::optional<base::Duration> timeout{};
 };
 
 /// Makes one request at a time in the caller's thread, and keeps the connection for the next one. A server may be

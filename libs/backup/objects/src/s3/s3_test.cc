@@ -163,7 +163,7 @@ TEST_CASE_FIXTURE(Account, "s3: a web identity is renewed before its end, with t
         "Action=AssumeRoleWithWebIdentity&RoleArn=arn%3Aa%2Fb&RoleSessionName=etcdpp&Version=2011-06-15&"
         "WebIdentityToken=first");
   write("token", "second");
-  now += 54 * 60'000;
+  now += 44 * 60'000;
   CHECK(key_id() == "key1");
   now += 2 * 60'000;
   CHECK(key_id() == "key2");
@@ -173,6 +173,21 @@ TEST_CASE_FIXTURE(Account, "s3: a web identity is renewed before its end, with t
   CHECK(key_id() == "key2");
   now += 60'000;
   CHECK(key_id().ends_with("STS at http://localhost:80: away"));
+}
+
+TEST_CASE_FIXTURE(Account, "s3: valid keys survive a refusal while they cannot be renewed") {
+  write("token", "t");
+  variables["AWS_WEB_IDENTITY_TOKEN_FILE"] = home.path() + "/.aws/token";
+  variables["AWS_ROLE_ARN"] = "arn:a/b";
+  CHECK(key_id() == "key1");
+  away = true;
+  source.renew_soon();
+  CHECK(key_id() == "key1");
+  CHECK(key_id() == "key1");
+  CHECK(forms.size() == 2);
+  away = false;
+  source.renew_soon();
+  CHECK(key_id() == "key3");
 }
 
 TEST_CASE("s3: AWS's files may have colons, quotes, values of several lines and any line ends") {
@@ -239,11 +254,14 @@ TEST_CASE_FIXTURE(Account, "s3: a profile with keys may be its own source, but n
 }
 
 // Making a plan contacts nothing.
-TEST_CASE_FIXTURE(Account, "s3: a plan has a metadata address only if a variable asks for it") {
-  write(
-      "config",
-      "[default]\nrole_arn=r\ncredential_source=Ec2InstanceMetadata\nec2_metadata_service_endpoint=http://localhost\n");
+TEST_CASE_FIXTURE(Account, "s3: a plan has a metadata address only if a setting names it") {
+  const std::string role = "[default]\nrole_arn=r\ncredential_source=Ec2InstanceMetadata\n";
+  write("config", role + "ec2_metadata_service_endpoint_mode=IPv6\nmetadata_service_timeout=3\n");
   CHECK(source.plan().error().context.contains("needs AWS_EC2_METADATA_SERVICE_ENDPOINT"));
+  write("config", role + "ec2_metadata_service_endpoint=http://localhost\nmetadata_service_timeout=3\n");
+  variables["AWS_METADATA_SERVICE_NUM_ATTEMPTS"] = "2";
+  CHECK(std::get<InstanceMetadata>(source.plan().value().origin) ==
+        InstanceMetadata{parse_endpoint("http://localhost").value(), true, std::chrono::seconds(3), 2});
   write("config", "");
   CHECK_FALSE(source.plan());
   variables["AWS_EC2_METADATA_SERVICE_ENDPOINT"] = "http://localhost/";
