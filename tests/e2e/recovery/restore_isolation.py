@@ -16,7 +16,7 @@ from etcd_tools import etcd_tools
 from member import check, check_equal, wait_until
 from members import Members
 from moments import await_archived, moment_of, pieces
-from restoring import CTL, SERVER, at, run, run_parts, start, succeeds
+from restoring import CTL, SERVER, at, printed, run, run_parts, start, succeeds
 
 QUICK = {"--heartbeat-interval": 20, "--election-timeout": 200}
 OLD = os.environ.get("OLD")
@@ -115,6 +115,10 @@ def other_survivors():
             await_keys(members.all["m3"], "archived", "restored")
 
 
+def new_cluster(text):
+    return re.search(r"of the new cluster (\w+)", text)[1]
+
+
 def scripted_restores():
     """A script runs the same command for each member, and starts the first two before it restores the third."""
     archive = at("scripted")
@@ -125,17 +129,21 @@ def scripted_restores():
         destroy(members, *members.ports)
         source = (archive, "--life", os.listdir(archive)[0])
 
-        def restore(name, target="--to-revision=2", directory=None):
+        def restore(name, *target, directory=None, code=0):
             own = ("--name", name, "--initial-advertise-peer-urls", members.peer_url(name))
             place = ("--data-dir", directory or members.directory(name))
-            return run(CTL, "restore", *source, target, "--initial-cluster", members.initial(), *own, *place)[1]
+            wish = (*source, *(target or ["--to-revision=2"]), "--initial-cluster", members.initial())
+            got, text = run(CTL, "restore", *wish, *own, *place)
+            check(f"the restore of {name} exits with {code}", got == code, text)
+            check_equal("only a success leaves a directory", os.path.exists(at(place[1])), code == 0)
+            return text
 
         restore("m1")
         restore("m2")
         members.start("m2", dict.fromkeys(archiving(archive)))
         members.serve("m1")
         await_archived(members.all["m1"])
-        check("a single archiver leaves a doubt", "Add --term 2000000 " in (text := restore("m3")), text)
+        check("a single archiver leaves a doubt", "Add --term 2000000 " in (text := restore("m3", code=1)), text)
         members.stop("m2")
         members.serve("m2")
         second = f"{members.id_of('m2'):x}"
@@ -144,17 +152,39 @@ def scripted_restores():
             "m2 archives",
             lambda: put(members.all["m2"], "key") or any(folder in it and second in it for it in pieces(archive)),
         )
-        check("--latest warns", "cannot join" in (text := restore("m3", "--latest", "latest")), text)
+        for wish in (["--to-revision=1"], ["--to-revision=1", "--term=2000000"], ["--latest"]):
+            check("another state cannot join", "cannot join" in (text := restore("m3", *wish, code=1)), text)
+        check("the printed command starts a new cluster", "--term 4000000" in paste(*printed(text, "etcdppctl")))
+        shutil.rmtree(members.directory("m3"))
         check("m1 starts a new cluster", "--term 4000000" in (text := restore("m1", directory="anew")), text)
         check("m3 completes the cluster", "completes" in (text := restore("m3")), text)
-        members.serve("m3")
+        members.serve("m3", flags=dict.fromkeys(archiving(archive)))
         await_keys(members.all["m3"], "key")
+        put(members.all["m1"], "key")
+        await_archived(members.all["m1"])
 
-        # Earlier releases printed this command without --term.
+        # m3 has run without archiving, so no cluster waits for it. A script can restore all three again.
         destroy(members, *members.ports)
-        command = restore_first(members, *source, "--to-revision=2", "--term=1")["m2"]
-        text = paste(command.replace(" --term 1", "").replace("--timeline", "--life"))
-        check("their command keeps the cluster ID", f"new cluster {old_id:x}," in text, text)
+        check_equal("they are one cluster", len({new_cluster(restore(name, "--latest")) for name in members.ports}), 1)
+
+        # Releases up to 9df2d3d9 printed the commands without --term.
+        def in_old_form(command):
+            return re.sub(r" --term \d+", "", command).replace("--timeline", "--life")
+
+        for name in members.ports:
+            shutil.rmtree(members.directory(name))
+        for command in restore_first(members, *source, "--to-revision=2").values():
+            paste(in_old_form(command))
+        members.serve(*members.ports)
+        check_equal("their script gives one cluster", len({header(it)["cluster_id"] for it in members.all.values()}), 1)
+
+        # If such a release has restored members that already run, its command completes their cluster.
+        destroy(members, *members.ports)
+        commands = restore_first(members, *source, "--to-revision=2", "--term=1")
+        paste(commands["m2"])
+        members.serve("m1", "m2")
+        await_archived(members.all["m1"])
+        check_equal("it keeps the cluster ID", new_cluster(paste(in_old_form(commands["m3"]))), f"{old_id:x}")
 
 
 def restored_by_release():

@@ -66,45 +66,52 @@ base::ShellCommand restore_from(const Session& session) {
   return command;
 }
 
+/// The whole command as it was typed, with another value for one flag.
+base::ShellCommand same_restore_with(const Session& session, const std::string& changed, const std::string& value) {
+  base::ShellCommand command = restore_from(session);
+  command.flag(changed, value);
+  for (const Flags::Flag& flag : session.flags.all()) {
+    const std::string name = std::string("--") + flag.spec.name;
+    if (!flag.changed || name == changed || flag.spec.kind == FlagKind::kList || name == "--user" || name == "--password" || name == "--include-deleted") continue;
+    if (flag.spec.kind == FlagKind::kBool) command.word(name + "=" + flag.value);
+    else command.flag(name, flag.value);
+  }
+  return command;
+}
+
 /// A duration means another moment at each run, and each member of a cluster needs a run.
 Outcome<> check_fixed_time(const Session& session, const PastWish& wish, const recovery::RestoreOptions& options) {
   if (wish.dry_run || !wish.state.time || !config::parse_time("--to-time", session.flags.text("to-time"), 0).value().is_relative) return {};
   const auto cluster = config::parse_initial_cluster(options.member.initial_cluster);
   if (!cluster || cluster->size() == 1) return {};
-  base::ShellCommand fixed = restore_from(session);
-  fixed.flag("--to-time", base::rfc3339(*wish.state.time));
-  for (const Flags::Flag& flag : session.flags.all()) {
-    const std::string name = std::string("--") + flag.spec.name;
-    if (!flag.changed || name == "--to-time" || flag.spec.kind == FlagKind::kList || name == "--user" || name == "--password") continue;
-    if (flag.spec.kind == FlagKind::kBool) fixed.word(name + "=" + flag.value);
-    else fixed.flag(name, flag.value);
-  }
+  const base::ShellCommand fixed = same_restore_with(session, "--to-time", base::rfc3339(*wish.state.time));
   return fail(kError, "a duration in --to-time would give each member of the cluster another state. This names the same moment, and prints the commands for the other members:\n  " + fixed.text());
 }
 
-/// Releases up to 9df2d3d9 printed commands of this form for the other members, after restoring the first in term 1.
-bool was_printed_without_term(const Flags& flags) {
-  return flags.changed("to-revision") && flags.changed("to-index") && flags.changed("expect-hash") && flags.changed("initial-cluster-token") && !flags.changed("timeline");
+TermWish term_wish(const Flags& flags) {
+  if (flags.changed("term")) return TermWish::kGiven;
+  const bool has_old_form = flags.changed("to-revision") && flags.changed("to-index") && flags.changed("expect-hash") && flags.changed("initial-cluster-token") && !flags.changed("timeline");
+  return has_old_form ? TermWish::kMaybeFirst : TermWish::kNone;
 }
 
-/// Chooses the term if --term does not. It is above the mark, unless other members were already restored in a lower one.
-base::Result<> choose_term(const HighWaterMark& mark, const Flags& flags, PastSources& sources, const std::string& scratch, recovery::RestoreOptions& options, PastReport& report) {
-  options.term = mark.next_term();
-  ETCDPP_ASSIGN(const recovery::NewMember member, recovery::new_member(options.member, options.resolve));
-  if (const archive::Catalog* const unfinished = report.dry_run ? nullptr : find_unfinished_restore(sources, member)) {
-    const std::string cluster = "cluster " + base::hex(unfinished->timeline.cluster_id) + ", which was restored earlier with the same membership flags. ";
-    std::optional<raft::Term> term;
-    if (!flags.boolean("latest")) {
-      ETCDPP_ASSIGN(term, term_to_join(*unfinished, member, options, scratch));
-    }
-    if (term) {
-      report.doubts.push_back("This member completes " + cluster + "To start a new cluster instead, add --term " + std::to_string(options.term) + ".");
-      options.term = *term;
-      return {};
-    }
-    report.doubts.push_back("This member cannot join " + cluster + "To restore a member of that cluster, use the command that its first restore printed.");
+/// Unless --term gives it, the term is above the mark, or that of the members that were already restored.
+Outcome<> choose_term(const Session& session, const HighWaterMark& mark, PastSources& sources, const std::string& scratch, recovery::RestoreOptions& options, PastReport& report,
+                      base::ProgressBar& progress) {
+  const TermWish wish = term_wish(session.flags);
+  if (wish == TermWish::kGiven) options.term = static_cast<std::uint64_t>(session.flags.integer("term"));
+  else if (options.format == recovery::Format::kEtcdpp) options.term = mark.next_term();
+  if (options.term == 1 || report.dry_run) return {};
+  const auto unfinished = find_unfinished_restore(sources, options, wish, scratch, progress);
+  if (!unfinished) return failed_offline(unfinished.error());
+  if (!*unfinished) {
+    if (wish == TermWish::kMaybeFirst) report.doubts.emplace_back("If release 9df2d3d9 or an older one has restored the first member, restore this one again with --term 1, or the two cannot form a cluster.");
+    return {};
   }
-  if (was_printed_without_term(flags)) options.term = 1;
+  const auto& [term, explanation] = **unfinished;
+  const std::string new_term = std::to_string(mark.next_term());
+  if (!term) return fail(kError, explanation + " Nothing was written. This command starts a new cluster instead:\n  " + same_restore_with(session, "--term", new_term).text());
+  report.doubts.push_back(explanation + " To start a new cluster instead, add --term " + new_term + ".");
+  options.term = *term;
   return {};
 }
 
@@ -118,23 +125,21 @@ void warn_if_below(const HighWaterMark& mark, const recovery::RestoreOptions& op
                                "restored cluster, and old members can interfere with it.");
 }
 
-base::Result<PastReport> restore_past(const Session& session, PastSources& sources, const PastWish& wish, HighWaterMark& mark, recovery::RestoreOptions& options, ScratchDirectory& scratch,
-                                      base::ProgressBar& progress) {
-  ETCDPP_TRY(sources.unpack_snapshots(scratch.path(), progress));
+Outcome<PastReport> restore_past(const Session& session, PastSources& sources, const PastWish& wish, HighWaterMark& mark, recovery::RestoreOptions options, ScratchDirectory& scratch,
+                                 base::ProgressBar& progress) {
+  if (const auto unpacked = sources.unpack_snapshots(scratch.path(), progress); !unpacked) return failed_offline(unpacked.error());
+  // The rows keep a file in `scratch` open, so these options must not outlive it.
   auto found = find_past_state(sources, wish, options.rows, scratch.path(), options.clock, progress);
-  if (!found || !found->point) return found;
+  if (!found) return failed_offline(found.error());
   PastReport& report = *found;
+  if (!report.point) return std::move(report);
   mark.add(report.history);
   if (wish.bump_above != nullptr) options.bump_revision = mark.bump_from(report.point->revision);
-  if (session.flags.changed("term")) {
-    options.term = static_cast<std::uint64_t>(session.flags.integer("term"));
-  } else if (options.format == recovery::Format::kEtcdpp) {
-    ETCDPP_TRY(choose_term(mark, session.flags, sources, scratch.path(), options, report));
-  }
+  if (auto chosen = choose_term(session, mark, sources, scratch.path(), options, report, progress); !chosen) return std::unexpected(chosen.error());
   warn_if_below(mark, options, report);
-  if (wish.dry_run) return found;
+  if (wish.dry_run) return std::move(report);
   // A signal counts when the directory is complete.
-  ETCDPP_TRY(scratch.without_interruption([&]() -> base::Result<> {
+  const base::Result<> written = scratch.without_interruption([&]() -> base::Result<> {
     progress.begin("writing " + options.data_dir, 0);
     ETCDPP_ASSIGN(const recovery::Restored restored, recovery::restore(options, [&progress](std::uint64_t done, std::uint64_t total) -> base::Result<> {
                     progress.set(done, total);
@@ -150,8 +155,9 @@ base::Result<PastReport> restore_past(const Session& session, PastSources& sourc
     report.commands = commands_after_restore(options, restored, same_state);
     report.start = restored_text(options, restored, report.commands);
     return {};
-  }));
-  return found;
+  });
+  if (!written) return failed_offline(written.error());
+  return std::move(report);
 }
 
 Outcome<> run_past_restore(Session& session) {
@@ -182,7 +188,7 @@ Outcome<> run_past_restore(Session& session) {
   options->scratch = (*scratch)->outer_path();
   const auto report = restore_past(session, *sources, *wish, mark, *options, **scratch, progress);
   progress.clear();
-  if (!report) return failed_offline(report.error());
+  if (!report) return std::unexpected(report.error());
   return session.printer->past(*report);
 }
 
