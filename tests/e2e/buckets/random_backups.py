@@ -2,7 +2,7 @@
 """Three members archive into a bucket through troubles that a seed decides. A restore is exact, or names its gap.
 
 usage: random_backups.py <etcdppctl> <etcdppd> [--seed S] [--timelines N] [--steps N] [--restores N] [--garage]
-                         [--audit-delay SECONDS]
+                         [--audit-delay SECONDS] [--by-time]
 
 The cluster reports the hash of each revision when it is made. A timeline begins empty or from a restore of the one
 before, and every second one has a retention. A proxy delays, cuts and refuses requests. Several troubles act at once:
@@ -10,6 +10,9 @@ crashes, one wrong and jumping clock, key changes, lifecycle deletions, and rest
 
 An audit checks this rule: when `status` calls the archive current after the members have listed it, the present key
 restores every write older than 10 s, unless all copies of an object are unreadable.
+
+A restore to a time has no later write, and is no earlier than a fast clock explains. The only excuse is that the chunks
+with the times of the correct clocks were deleted or damaged.
 """
 
 import argparse
@@ -41,12 +44,24 @@ parser.add_argument("--timelines", type=int, default=2)
 parser.add_argument("--steps", type=int, default=5, help="rounds of troubles in each timeline")
 parser.add_argument("--restores", type=int, default=16)
 parser.add_argument("--audit-delay", type=float, default=0, help="seconds for which writes age before an audit")
+parser.add_argument("--by-time", action="store_true", help="restore only to times, and have more wrong clocks")
 parser.add_argument("--garage", action="store_true")
 OPTIONS = parser.parse_args()
 CHANCE = random.Random(OPTIONS.seed)
 RETENTION_SECONDS = 4
+# Times are recorded once per second, clocks may differ by two, and a killed member loses its last record.
+RESOLUTION_SECONDS = 6
+DAY = 24 * 3600
 FOREIGN = ("other/file", "etcd-too/file", "etcd/notes", "etcd/2026/notes.wal.zst")
 counts = collections.Counter()
+
+
+def member_of(key):
+    return int(os.path.basename(key).split("-")[3], 16)
+
+
+def seconds(moment):
+    return datetime.fromisoformat(moment).timestamp()
 
 
 class Weather:
@@ -55,6 +70,8 @@ class Weather:
     def __init__(self):
         self.chance, self.faults, self.share = random.Random(OPTIONS.seed), (), 0
         self.changed, self.unreadable, self.locked, self.deleted_at = set(), {}, False, {}
+        # The IDs of the members whose uploads are refused.
+        self.muted = set()
 
     def __call__(self, exchange):
         if exchange.command not in ("GET", "HEAD"):
@@ -63,6 +80,8 @@ class Weather:
         key = exchange.path.split("/", 2)[-1]
         if exchange.command == "GET":
             fault = self.unreadable.get(key, fault)
+        if exchange.command == "PUT" and member_of(key) in self.muted:
+            fault = 403
         if exchange.command == "DELETE":
             self.deleted_at.setdefault(key, time.time())
             fault = 403 if self.locked else fault
@@ -88,18 +107,25 @@ class Timeline:
         self.skewed, self.clock_was_wrong = CHANCE.choice(list(members.ports)), False
         # For each process: the count that its listings must reach to have seen the last lifecycle deletion.
         self.checks_needed = {}
+        # When the wrong clock got which offset, the times within clock_in_outage(), and the deleted objects.
+        self.offsets, self.outage_times, self.deleted = [], [], set()
+        # For each revision, the member that was down.
+        self.absent = {}
         began = now()
-        set_clock("+0")
+        self.set_clock(0)
         assert all(member.await_ready() for member in [self.start(name) for name in members.ports])
         self.await_archived()
+        self.correct_ids = {name: members.id_of(name) for name in members.ports if name != self.skewed}
         self.folder = Path(members.directory("m1"), "member/LIFE").read_text().strip()
         self.note(int(self.call("kv/range", {"key": "AA=="})["header"]["revision"]), began)
 
     def run(self):
         troubles = (self.kill, self.kill, self.move_leader, self.change_weather, self.compact, self.jump_clock)
         troubles += (self.change_key, self.lifecycle, self.restart_in_outage)
+        troubles += (self.clock_in_outage, self.jump_clock) * OPTIONS.by_time
         for step in range(1, OPTIONS.steps + 1):
-            for trouble in CHANCE.sample(troubles, CHANCE.randrange(1, 4)):
+            last = [self.clock_in_outage] * (step == OPTIONS.steps)
+            for trouble in CHANCE.sample(troubles, CHANCE.randrange(1, 4)) + last:
                 counts[trouble.__name__] += 1
                 trouble()
             for _ in range(CHANCE.randrange(5, 25)):
@@ -145,6 +171,7 @@ class Timeline:
     def note(self, revision, asked_at):
         self.hashes[revision].add(self.call("maintenance/hashkv", {"revision": revision})["hash"])
         self.asked_at.setdefault(revision, asked_at)
+        self.absent.setdefault(revision, self.down)
         self.answered_at.setdefault(revision, time.time())
 
     def write(self):
@@ -159,6 +186,13 @@ class Timeline:
             self.note(revision, asked_at)
         time.sleep(CHANCE.random() / 25)
         self.times.append(now())
+
+    def write_for(self, duration):
+        """Returns the times between the writes."""
+        first, until = len(self.times), time.monotonic() + duration
+        while time.monotonic() < until:
+            self.write()
+        return self.times[first:]
 
     def compact(self):
         self.write()
@@ -203,10 +237,38 @@ class Timeline:
             self.restart(name)
         self.weather.share = CHANCE.choice((0, 0, 1))
 
+    def set_clock(self, offset):
+        self.clock_was_wrong |= offset != 0
+        self.offsets.append((time.time(), offset))
+        Path(work, "clock.new").write_text(f"{offset:+}")
+        Path(work, "clock.new").replace(Path(work, "clock"))
+
     def jump_clock(self):
         """The store refuses a member whose clock is off by more than 15 minutes."""
-        self.clock_was_wrong = True
-        set_clock(CHANCE.choice(("+60", "-60", "+600", "-600", "+365d", "-365d")))
+        self.set_clock(CHANCE.choice((10, 60, 600, 365 * DAY)) * CHANCE.choice((1, -1)))
+
+    def clock_in_outage(self):
+        """The member with the slow clock uploads the writes of an outage before the others can."""
+        self.revive()
+        self.weather.share, self.weather.muted = 0, set(self.correct_ids.values())
+        self.set_clock(CHANCE.choice((-10, -60, -600)))
+        self.outage_times += self.write_for(CHANCE.choice((3, 9)) if OPTIONS.by_time else 3)
+        if CHANCE.random() < 0.3:
+            self.restart(CHANCE.choice(list(self.members.all)))
+        if CHANCE.random() < 0.7:
+            self.set_clock(0)
+            self.write_for(2)
+        await_archived(self.members.all[self.skewed])
+        self.weather.muted = set()
+
+    def earliest_explained(self, moment):
+        """A clock that is fast by some seconds moves a restore back by as many, but not to before its jump."""
+        ends = [began for began, _ in self.offsets[1:]] + [self.ended]
+        earliest = asked = seconds(moment)
+        for (began, offset), ended in zip(self.offsets, ends, strict=True):
+            if offset > 0 and asked <= ended + offset + RESOLUTION_SECONDS:
+                earliest = min(earliest, max(began, asked - offset))
+        return earliest - RESOLUTION_SECONDS
 
     def change_key(self):
         """The other members get the key at their next start."""
@@ -218,13 +280,14 @@ class Timeline:
         oldest = keys[: int(CHANCE.random() * len(keys))]
         for key in CHANCE.choice((keys, oldest, oldest, [key for key in keys if ".db." in key])):
             store.delete(key)
+            self.deleted.add(key)
         for member in self.running():
             is_listing = metric(member, "etcdpp_archive_check_pending_seconds") > 0
             self.checks_needed[member] = metric(member, "etcdpp_archive_checks_total") + 1 + is_listing
 
     def heal(self):
         self.weather.share = 0
-        set_clock("+0")
+        self.set_clock(0)
         self.revive()
         for name in self.members.all:
             if self.key_of[name] != self.key:
@@ -269,11 +332,6 @@ class Timeline:
         is_exact = found["hashRevision"] == revision and found["hash"] in self.hashes[revision]
         check(f"revision {revision} is exact", is_exact, (found, told))
         shutil.rmtree(Path(work, "found"))
-
-
-def set_clock(offset):
-    Path(work, "clock.new").write_text(offset)
-    Path(work, "clock.new").replace(Path(work, "clock"))
 
 
 def new_key():
@@ -324,12 +382,49 @@ def covers(windows, timeline, moment):
     )
 
 
+def lost_times(timeline, damaged, low, high):
+    """The correct members of which a chunk is gone that may have had revisions above `low`, up to `high`."""
+    gone = timeline.deleted | set(damaged)
+    states = [moment_of(key)[1:] for key in gone | set(store.keys(f"etcd/{timeline.folder}/"))]
+    found = set()
+    for key in (key for key in gone if ".wal." in key):
+        after = int(key.split("-")[-4])
+        if moment_of(key)[2] > low and max((it for index, it in states if index <= after), default=0) < high:
+            found.add(member_of(key))
+    return {name for name, member_id in timeline.correct_ids.items() if member_id in found}
+
+
+def right_revisions(timeline, moment):
+    """The oldest and the newest revision that a restore to this time may give."""
+    earliest = timeline.earliest_explained(moment)
+    oldest = max((it for it, when in timeline.answered_at.items() if when <= earliest), default=0)
+    return oldest, max(it for it, when in timeline.asked_at.items() if when <= moment)
+
+
+def check_time(timeline, moment, damaged, told):
+    found, (oldest, newest) = told["revision"], right_revisions(timeline, moment)
+    detail = (moment, oldest, newest, timeline.offsets, told, list(damaged), store.keys(f"etcd/{timeline.folder}/"))
+    if found > newest:
+        counts["restores: too late"] += 1
+        witnesses = set(timeline.correct_ids) - {timeline.absent[newest + 1]}
+        check("a restore has no later write", witnesses <= lost_times(timeline, damaged, newest, newest + 1), detail)
+    if found < oldest:
+        counts["restores: too early"] += 1
+        check("a restore is not needlessly early", bool(lost_times(timeline, damaged, found, oldest)), detail)
+    counts["restores: with a note about clocks"] += "clock" in str(told)
+
+
 def restore(timeline, listed):
     # Retention and lifecycle rules leave little of the past, so most restores aim at what is left.
     window = CHANCE.choice(listed["reachable"]) if CHANCE.random() < 0.85 else None
     revision = CHANCE.choice([it for it in timeline.hashes if not window or window["first"] <= it <= window["last"]])
     moment = next(it for it in timeline.times if it >= timeline.asked_at[revision])
+    by_time = OPTIONS.by_time
+    in_outage = [it for it in timeline.outage_times if not window or it >= timeline.asked_at[window["first"]]]
+    if in_outage and CHANCE.random() < 0.25:
+        moment, by_time = CHANCE.choice(in_outage), True
     wish = CHANCE.choice([("--to-revision", revision), ("--to-time", moment)] * 3 + [("--latest", "--bump-revision=0")])
+    wish = ("--to-time", moment) if by_time else wish
     revision = max(timeline.hashes) if wish[0] == "--latest" else revision
     damaged = damage(timeline.folder) if CHANCE.random() < 0.25 else {}
     flags = ("--timeline", timeline.folder, "--identity=keys", "--data-dir=found", "--store-timeout=2s")
@@ -343,6 +438,9 @@ def restore(timeline, listed):
         if wish[0] == "--to-time":
             clocks_agree = not timeline.clock_was_wrong and "clocks differ" not in told
             promised = clocks_agree and not damaged and covers(listed["reachable"], timeline, moment)
+            oldest, newest = right_revisions(timeline, moment)
+            if not damaged and any(it["first"] < oldest and newest < it["last"] for it in listed["reachable"]):
+                promised = promised or not lost_times(timeline, damaged, oldest - 1, newest)
         elif damaged:
             promised = can_reach(
                 [key for key in store.keys(f"etcd/{timeline.folder}/") if key not in damaged], revision
@@ -354,9 +452,7 @@ def restore(timeline, listed):
     counts["restores: exact"] += 1
     if wish[0] == "--to-time":
         revision = told["revision"]
-        warns = timeline.clock_was_wrong and "clock" in str(told)
-        counts["restores: too late, with a warning"] += timeline.asked_at[revision] > moment
-        check(f"{wish} has no later write, or warns", timeline.asked_at[revision] <= moment or warns, told)
+        check_time(timeline, moment, damaged, told)
     return timeline.check_found(revision, told)
 
 
@@ -384,8 +480,9 @@ def run_timelines(members, weather):
         check("a timeline has a new folder", timeline.folder not in [it.folder for it in timelines])
         check_equal("it changes no other folder", weather.changed, {timeline.folder})
         for key, when in weather.deleted_at.items():
-            age = when - datetime.fromisoformat(timeline.asked_at[moment_of(key)[2]]).timestamp()
+            age = when - seconds(timeline.asked_at[moment_of(key)[2]])
             check("members delete nothing that is younger than the retention", age >= RETENTION_SECONDS, key)
+        timeline.deleted |= set(weather.deleted_at)
         counts["deleted by members"] += len(weather.deleted_at)
         timelines.append(timeline)
         for name in members.ports:
@@ -406,7 +503,7 @@ def main(weather):
         counts["gaps"] += len(listed["gaps"])
         first = listed["reachable"][0]["first"]
         check_equal("the newest state is there", listed["reachable"][-1]["last"], max(timeline.hashes))
-        age = timeline.ended - datetime.fromisoformat(timeline.asked_at[first]).timestamp()
+        age = timeline.ended - seconds(timeline.asked_at[first])
         may_be_gone = timeline.checks_needed or (timeline.expires and age >= RETENTION_SECONDS)
         check("only what has expired is gone", first == min(timeline.hashes) or may_be_gone, listed)
     weather.faults, weather.share = ("delay", "cut", 500, 503), 0.03

@@ -91,6 +91,10 @@ base::Result<FetchedPast> fetch_past(PastSources& sources, const PastWish& wish,
     times.before = around.before;
     times.after = around.after;
     fetched.time_uncertainty = around.uncertainty;
+    if (!times.before && !around.uncertainty.empty())
+      return base::Error(recovery::Errc::kUnreachable,
+                         "by one member's clock, the archive's records begin later, and the time is before them. " +
+                             around.uncertainty + " Choose one with --to-revision");
     if (!times.before && sources.older.empty() && sources.reader.faults().empty())
       return before_all_times(times, *wish.state.time);
   }

@@ -32,8 +32,7 @@ void Coverage::add(const Item& item) {
   }
   runs_.insert(runs_.erase(first, next), run);
   if (!newest_chunk_ || newest_chunk_->end.index <= item.end.index) newest_chunk_ = item;
-  std::uint64_t& of_member = newest_of_member_[item.member_id];
-  of_member = std::max(of_member, item.end.index);
+  if (Item& of_member = newest_of_member_[item.member_id]; of_member.end.index < item.end.index) of_member = item;
 }
 
 bool Coverage::is_ordered() const {
@@ -89,9 +88,14 @@ std::optional<wal::Moment> Coverage::newest() const {
   return snapshots_.empty() ? std::nullopt : std::optional(snapshots_.back().end);
 }
 
+std::optional<Item> Coverage::newest_chunk_of(std::uint64_t member_id) const {
+  const auto found = newest_of_member_.find(member_id);
+  return found != newest_of_member_.end() ? std::optional(found->second) : std::nullopt;
+}
+
 std::optional<std::uint64_t> Coverage::resumption(std::uint64_t member_id) const {
-  const auto own = newest_of_member_.find(member_id);
-  if (const Run* const run = own != newest_of_member_.end() ? run_at(own->second) : nullptr) return run->last.index;
+  const std::optional<Item> own = newest_chunk_of(member_id);
+  if (const Run* const run = own ? run_at(own->end.index) : nullptr) return run->last.index;
   if (newest_chunk_) return newest_chunk_->end.index;
   return snapshots_.empty() ? std::nullopt : std::optional(snapshots_.front().end.index);
 }
@@ -101,9 +105,13 @@ bool Coverage::reaches(std::uint64_t index) const {
   return index <= (all.empty() ? 0 : all.back().last.index);
 }
 
-std::optional<std::uint64_t> Coverage::start_for(std::uint64_t index) const {
+std::uint64_t Coverage::wal_begins_after(std::uint64_t index) const {
   const Run* const run = run_at(index);
-  const std::uint64_t min_start = run != nullptr ? run->after : index;
+  return run != nullptr ? run->after : index;
+}
+
+std::optional<std::uint64_t> Coverage::start_for(std::uint64_t index) const {
+  const std::uint64_t min_start = wal_begins_after(index);
   std::optional<std::uint64_t> found;
   for (const wal::Moment& start : starting_points())
     if (min_start <= start.index && start.index <= index) found = start.index;

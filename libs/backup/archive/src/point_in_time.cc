@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <span>
 #include <tuple>
 
 #include <fmt/format.h>
@@ -13,43 +14,74 @@ namespace {
 
 /// Members record their progress once per second, so correct clocks also yield small differences.
 constexpr std::int64_t kClockToleranceMilliseconds = 2000;
+/// A member that is late in so many records, before and after the time, has another clock and is not just lagging.
+constexpr std::size_t kComparedRecords = 4;
+
+/// A state, or nothing for the time before all records.
+using State = std::optional<wal::Moment>;
+
+std::uint64_t index_of(const State& state) {
+  return state ? state->index : 0;
+}
+
+State later_of(const State& a, const State& b) {
+  return index_of(b) > index_of(a) ? b : a;
+}
 
 /// What the records of one member say about the requested time.
 struct MemberClock {
   std::uint64_t id = 0;
   /// The records of its WAL chunks, one for each index, in ascending order.
   std::vector<wal::Moment> moments{};
-  /// The records just before and just after the clock first passed the requested time.
-  std::optional<wal::Moment> before{};
-  std::optional<wal::Moment> after{};
-  /// The highest index recorded up to that time. It is above `before` only if the clock has jumped.
-  std::uint64_t max_index = 0;
-  /// The largest step, in milliseconds, by which the clock then returned to before that time.
-  std::int64_t step_back = 0;
+  /// The same with those of its base snapshots.
+  std::vector<TimeRecord> records{};
+  /// The highest state that it dates up to the requested time.
+  State claim{};
+
+  std::span<const wal::Moment> up_to(std::uint64_t index) const {
+    return {moments.begin(), std::ranges::upper_bound(moments, index, {}, &wal::Moment::index)};
+  }
+  std::span<const wal::Moment> after(std::uint64_t index) const {
+    return std::span(moments).subspan(up_to(index).size());
+  }
+};
+
+/// A state, and the reason why it is earlier than one that a member claims.
+struct Bound {
+  State state;
+  /// In milliseconds. It is 0 if the clocks agree.
+  std::int64_t difference = 0;
+  /// The member whose clock is behind, and the one whose clock is ahead. They are equal if a clock was set back.
+  std::uint64_t behind = 0;
+  std::uint64_t ahead = 0;
 };
 
 class ClockComparison {
  public:
   ClockComparison(std::vector<TimeRecord> records, std::int64_t time) : records_(std::move(records)), time_(time) {
     std::ranges::sort(records_, {}, [](const TimeRecord& one) {
-      return std::tuple(one.moment.index, one.moment.wall_milliseconds, one.member_id, one.from_chunk);
+      return std::tuple(one.moment.index, !one.from_chunk, one.moment.wall_milliseconds, one.member_id);
     });
     for (const TimeRecord& record : records_) add(record);
   }
 
   PointInTime decide() {
-    result_.before = latest_;
-    for (const auto& entry : members_) {
-      const MemberClock& member = entry.second;
-      if (member.after) result_.consulted.emplace(member.id, member.after->index);
-      result_.consulted.emplace(member.id, member.max_index + 1);
-      if (latest_ && member.max_index == latest_->index) supporters_.push_back(&member);
+    const MemberClock* first = nullptr;
+    for (const auto& [id, member] : members_) {
+      result_.consulted.emplace(id, index_of(member.claim) + 1);
+      // Its first chunk after a gap may begin long before the record in its name.
+      if (const auto after = member.after(index_of(member.claim)); !after.empty())
+        result_.consulted.emplace(id, after.front().index);
+      const State previous = first != nullptr ? first->claim : State();
+      if (index_of(member.claim) > index_of(previous)) first = &member;
+      confirmed_ = later_of(confirmed_, first == &member ? previous : member.claim);
     }
-    for (const auto& entry : members_)
-      if (latest_) weigh(entry.second);
+    if (first != nullptr) choose(*first);
     for (const TimeRecord& record : records_)
-      if (!result_.after && (!latest_ || record.moment.index > latest_->index)) result_.after = record.moment;
-    if (max_delay_ > 0) result_.uncertainty = describe_uncertainty();
+      if (record.moment.index > index_of(result_.before) &&
+          (!result_.after ||
+           (result_.after->index == record.moment.index && result_.after->wall_milliseconds <= time_)))
+        result_.after = record.moment;
     return result_;
   }
 
@@ -58,127 +90,160 @@ class ClockComparison {
     const wal::Moment& moment = record.moment;
     MemberClock& member = members_[record.member_id];
     member.id = record.member_id;
-    if (moment.wall_milliseconds <= time_ && moment.index > member.max_index) {
-      member.max_index = moment.index;
-      if (!member.after) member.before = moment;
-      if (!latest_ || moment.index > latest_->index) latest_ = moment;
-    }
+    if (moment.wall_milliseconds <= time_) member.claim = later_of(member.claim, moment);
+    if (member.records.empty() || member.records.back().moment.index != moment.index)
+      member.records.push_back(record);
+    else if (moment.wall_milliseconds <= time_ && member.records.back().moment.wall_milliseconds > time_)
+      member.records.back() = record;
     if (!record.from_chunk || (!member.moments.empty() && member.moments.back().index == moment.index)) return;
     // The clock was set back, and may have passed the requested time within this chunk.
-    if (!member.moments.empty() && moment.wall_milliseconds < member.moments.back().wall_milliseconds) {
+    if (!member.moments.empty() && moment.wall_milliseconds < member.moments.back().wall_milliseconds)
       result_.consulted.emplace(member.id, moment.index);
-      if (member.after && moment.wall_milliseconds <= time_)
-        member.step_back =
-            std::max(member.step_back, member.moments.back().wall_milliseconds - moment.wall_milliseconds);
-    }
     member.moments.push_back(moment);
-    if (!member.after && moment.index > member.max_index) member.after = moment;
   }
 
-  /// The first record in which the member had applied the entry.
-  std::optional<wal::Moment> first_record(const MemberClock& member, std::uint64_t index) {
-    result_.consulted.emplace(member.id, index);
-    const auto found = std::ranges::lower_bound(member.moments, index, {}, &wal::Moment::index);
-    return found != member.moments.end() ? std::optional(*found) : std::nullopt;
+  /// `first` has the highest claim.
+  void choose(const MemberClock& first) {
+    Bound earliest = follow(first, confirmed_, time_, false);
+    Bound reported = earliest;
+    for (const auto& entry : members_) {
+      const Bound bound = view_of(entry.second);
+      if (index_of(bound.state) < index_of(earliest.state)) earliest = bound;
+      if (bound.difference > reported.difference && index_of(bound.state) < first.claim->index) reported = bound;
+    }
+    result_.before = earliest.state;
+    if (reported.difference > 0) result_.uncertainty = describe(reported, *first.claim);
   }
 
-  /// How long before `recorded` a supporter had applied the entry. It is empty if none has a record of it.
-  std::optional<std::int64_t> delay(std::int64_t recorded, std::uint64_t index) {
-    std::optional<std::int64_t> max;
-    if (index <= latest_->index) max = recorded - latest_->wall_milliseconds;
-    for (const MemberClock* supporter : supporters_)
-      if (const auto own = first_record(*supporter, index))
-        max = std::max(max, std::optional(recorded - own->wall_milliseconds));
+  /// The state by the clock of `member`. The others supply what it has not recorded.
+  Bound view_of(const MemberClock& member) {
+    std::optional<Bound> view;
+    for (const auto& entry : members_) {
+      if (index_of(entry.second.claim) <= index_of(member.claim)) continue;
+      Bound bound = translate(entry.second, member);
+      if (view) {
+        const State state = later_of(view->state, bound.state);
+        if (view->difference < bound.difference) bound = *view;
+        bound.state = state;
+      }
+      view = bound;
+    }
+    return view.value_or(Bound{member.claim});
+  }
+
+  /// How much of the claim of `other` remains by the clock of `member`, which claims less.
+  Bound translate(const MemberClock& other, const MemberClock& member) {
+    const std::uint64_t known = index_of(member.claim);
+    const std::span<const wal::Moment> before = member.up_to(known), after = member.after(known);
+    // Both have recorded the next entry at about the same time, so neither has missed anything.
+    if (!after.empty() && member.claim &&
+        after.front().wall_milliseconds - time_of(other, known + 1) <= kClockToleranceMilliseconds &&
+        (after.front().index <= other.claim->index || lateness(after.front(), other) <= kClockToleranceMilliseconds)) {
+      // That is a coincidence if the other one has a slow clock and few records, and the operator must know.
+      result_.consulted.emplace(member.id, other.claim->index);
+      const std::span<const wal::Moment> caught_up = member.after(other.claim->index - 1);
+      const std::int64_t late = caught_up.empty() ? 0 : lateness(caught_up.front(), other);
+      return {member.claim, late > kClockToleranceMilliseconds ? late : 0, other.id, member.id};
+    }
+
+    const bool is_confirmed = other.claim->index <= index_of(confirmed_);
+    const std::int64_t difference = is_confirmed ? steady_lateness(member, other) : nearby_lateness(member, other);
+    if (difference <= kClockToleranceMilliseconds)
+      return is_confirmed ? Bound{other.claim} : follow(other, member.claim, time_, !before.empty() && !after.empty());
+    const Bound shifted = follow(other, member.claim, time_ - difference - kClockToleranceMilliseconds, !after.empty());
+    return {shifted.state, difference, other.id, member.id};
+  }
+
+  /// The largest lateness of the two records around the requested time. One late record is enough to doubt a claim that
+  /// no second member confirms.
+  std::int64_t nearby_lateness(const MemberClock& member, const MemberClock& other) {
+    const std::span<const wal::Moment> before = member.up_to(index_of(member.claim));
+    const std::span<const wal::Moment> after = member.after(index_of(member.claim));
+    std::int64_t max = before.empty() ? 0 : lateness(before.back(), other);
+    // A member that has replaced the other one shares no entry with it.
+    if (!after.empty() && (!before.empty() || after.front().index <= other.records.back().moment.index))
+      max = std::max(max, lateness(after.front(), other));
     return max;
   }
 
-  bool is_on_time(const wal::Moment& moment) {
-    const auto late = delay(moment.wall_milliseconds, moment.index);
-    return late && *late <= kClockToleranceMilliseconds;
+  /// The smallest lateness of the records before the requested time, and of those after the member had caught up. Lag
+  /// only adds to it, so the rest is due to the clocks. It is 0 if the member's records do not enclose the time.
+  std::int64_t steady_lateness(const MemberClock& member, const MemberClock& other) {
+    const std::span<const wal::Moment> before = member.up_to(index_of(member.claim));
+    if (before.empty() || member.after(index_of(member.claim)).empty()) return 0;
+    std::int64_t min = lateness(before.back(), other);
+    const std::span<const wal::Moment> caught_up = member.after(other.claim->index - 1);
+    for (const auto some : {before.last(std::min(before.size(), kComparedRecords)),
+                            caught_up.first(std::min(caught_up.size(), kComparedRecords))})
+      for (const wal::Moment& moment : some)
+        if (min > kClockToleranceMilliseconds) min = std::min(min, lateness(moment, other));
+    return min;
   }
 
-  /// Whether the member dates the latest candidate after the requested time.
-  bool dissents(const MemberClock& member) const {
-    return member.after &&
-           (member.before ? member.before->index < latest_->index : member.after->index <= latest_->index);
+  /// How much later than `other` a member has recorded this state.
+  std::int64_t lateness(const wal::Moment& moment, const MemberClock& other) {
+    return moment.wall_milliseconds - time_of(other, moment.index);
   }
 
-  /// The supporters minus the dissenters.
-  int majority() const {
-    int votes = 0;
-    for (const auto& entry : members_)
-      votes += dissents(entry.second) ? -1 : entry.second.max_index == latest_->index ? 1 : 0;
-    return votes;
+  /// When the member first recorded that it had applied the entry, or else when its records end.
+  std::int64_t time_of(const MemberClock& member, std::uint64_t index) {
+    result_.consulted.emplace(member.id, index);
+    const auto found =
+        std::ranges::lower_bound(member.records, index, {}, [](const TimeRecord& one) { return one.moment.index; });
+    return (found != member.records.end() ? *found : member.records.back()).moment.wall_milliseconds;
   }
 
-  void weigh(const MemberClock& member) {
-    if (!member.after) return check_last_record(member);
-    if (!dissents(member)) return;
-    const wal::Moment& after = *member.after;
-    const std::int64_t late = *delay(after.wall_milliseconds, member.before ? member.before->index + 1 : after.index);
-    if (member.step_back > 0) {
-      note_delay(member, member.step_back);
-      if (majority() > 0) return;
-    } else if (late > kClockToleranceMilliseconds) {
-      // Its next record shows a correct clock, so it has only skipped some records.
-      if (is_on_time(after)) return;
-      note_delay(member, delay(after.wall_milliseconds, after.index).value_or(late));
-      // Its clock was correct just before, and most members agree with each other, so it was catching up.
-      if (member.before && majority() > 0 && is_on_time(*member.before)) return;
+  /// Follows the records of a member from the state `from`, until its clock first passes `limit`. A record with an
+  /// earlier time than its predecessors dates nothing. If `steady` is set, neither do those after it.
+  Bound follow(const MemberClock& member, const State& from, std::int64_t limit, bool steady) {
+    Bound bound{from, 0, member.id, member.id};
+    const std::span<const wal::Moment> before = member.up_to(index_of(from));
+    std::optional<std::int64_t> max_time;
+    if (!before.empty()) max_time = before.back().wall_milliseconds;
+    bool ended = false;
+    for (const TimeRecord& record : member.records) {
+      const wal::Moment& moment = record.moment;
+      if (moment.index <= index_of(from)) continue;
+      if (moment.index > index_of(member.claim)) break;
+      const std::int64_t step_back = max_time.value_or(moment.wall_milliseconds) - moment.wall_milliseconds;
+      const bool is_void = step_back > kClockToleranceMilliseconds;
+      if (record.from_chunk && step_back <= 0) max_time = moment.wall_milliseconds;
+      // A base snapshot may be taken long after its last entry, so a late one ends nothing.
+      if (moment.wall_milliseconds > limit && !record.from_chunk) continue;
+      ended = ended || moment.wall_milliseconds > limit || (is_void && steady);
+      if (ended || is_void) {
+        bound.difference = std::max(bound.difference, step_back);
+      } else {
+        bound.state = moment;
+        bound.difference = 0;
+      }
     }
-    std::optional<wal::Moment> earlier = member.before;
-    if (!earlier && majority() < 0)
-      for (const TimeRecord& record : records_)
-        if (record.moment.index < after.index) earlier = record.moment;
-    if (!earlier || earlier->index >= result_.before->index) return;
-    result_.before = earlier;
-    result_.after = after;
+    result_.consulted.emplace(member.id, index_of(bound.state) + 1);
+    return bound;
   }
 
-  /// A member whose records end before the requested time has no vote, but may show that another clock is slow.
-  void check_last_record(const MemberClock& member) {
-    if (member.moments.empty() || member.max_index == latest_->index) return;
-    // The member may have left long ago, so this is no reason to fetch old chunks.
-    const auto consulted = result_.consulted;
-    const std::int64_t late = *delay(member.moments.back().wall_milliseconds, member.moments.back().index);
-    result_.consulted = consulted;
-    if (late > kClockToleranceMilliseconds && latest_->wall_milliseconds + late > time_) note_delay(member, late);
-  }
-
-  void note_delay(const MemberClock& member, std::int64_t late) {
-    if (late <= max_delay_) return;
-    max_delay_ = late;
-    late_member_ = member.id;
-  }
-
-  std::string describe_uncertainty() const {
-    const std::int64_t seconds = std::max<std::int64_t>(1, (max_delay_ + 500) / 1000),
-                       chosen = result_.before->revision;
-    const std::uint64_t early_member = supporters_.front()->id;
+  std::string describe(const Bound& reason, const wal::Moment& latest) const {
+    const std::int64_t seconds = std::max<std::int64_t>(1, (reason.difference + 500) / 1000);
     const std::string cause =
-        members_.at(late_member_).step_back > 0
-            ? fmt::format("The clock of member {:x} was set back by at least {} s.", late_member_, seconds)
+        reason.behind == reason.ahead
+            ? fmt::format("The clock of member {:x} was set back by at least {} s.", reason.behind, seconds)
             : fmt::format(
                   "The members' clocks differ, or a member was lagging: member {:x} recorded the same writes about {} "
                   "s later than member {:x}.",
-                  late_member_, seconds, early_member);
-    if (chosen == latest_->revision)
-      return fmt::format("{} Revision {} may include writes from up to {} s after {}. Check the restored keys.", cause,
-                         chosen, seconds, base::rfc3339(time_));
+                  reason.ahead, seconds, reason.behind);
+    if (!result_.before)
+      return fmt::format("{} At {}, the revision was at most {}.", cause, base::rfc3339(time_), latest.revision);
+    if (result_.before->revision == latest.revision) return cause + " Both times give the same revision.";
     return fmt::format(
         "{} At {}, the revision was between {} and {}. The earlier one is used; choose another with --to-revision.",
-        cause, base::rfc3339(time_), chosen, latest_->revision);
+        cause, base::rfc3339(time_), result_.before->revision, latest.revision);
   }
 
   std::vector<TimeRecord> records_;
   const std::int64_t time_;
   std::map<std::uint64_t, MemberClock> members_;
-  /// The latest candidate: the highest state that any member dates up to the requested time. The supporters are the
-  /// members that do so.
-  std::optional<wal::Moment> latest_;
-  std::vector<const MemberClock*> supporters_;
-  std::int64_t max_delay_ = 0;
-  std::uint64_t late_member_ = 0;
+  /// The second highest claim. Two members date it up to the requested time, so it is too late only if both are wrong.
+  State confirmed_;
   PointInTime result_;
 };
 

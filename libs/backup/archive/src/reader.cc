@@ -295,8 +295,8 @@ base::Result<PointInTime> Reader::around(Catalog& catalog, std::int64_t time, co
       // The states just before a recovery window cannot be restored, so within the usual jitter its start is taken.
       // For a new cluster, that is the empty state from the start of the timeline until the first record.
       for (const RecoveryWindow& window : windows)
-        if (window.first.wall_milliseconds <= time &&
-            (!point.before || (point.uncertainty.empty() && point.before->index < window.first.index)))
+        if (window.first.wall_milliseconds <= time && point.uncertainty.empty() &&
+            (!point.before || point.before->index < window.first.index))
           point.before = window.first;
       return point;
     }

@@ -1,6 +1,7 @@
 #include <etcdpp/archive/shipper.h>
 
 #include <algorithm>
+#include <limits>
 
 namespace etcdpp::archive {
 namespace {
@@ -96,19 +97,32 @@ base::Result<> Shipper::list_folder() {
     if (std::exchange(timeline_, timeline) != timeline)
       logger.info("archiving the WAL", {{"directory", folder.address()}, {"life", id_of(timeline)}});
     resume_after(resume_index(listing));
-    if (const auto& chunk = coverage.newest_chunk(); chunk && chunk->end.index == tail_->after())
-      last_request_ = chunk->request;
+    for (const auto& chunk : {coverage.newest_chunk(), coverage.newest_chunk_of(ports_.writer.member_id)})
+      if (chunk && chunk->end.index == tail_->after()) last_request_ = chunk->request;
     return {};
   }
 }
 
 std::uint64_t Shipper::resume_index(const Listing& listing) const {
   const Writer& writer = ports_.writer;
+  const auto segments = wal::segments_in(writer.env, writer.log_directory);
+  const std::uint64_t first_in_wal = segments ? segments->front().index : std::numeric_limits<std::uint64_t>::max();
+  const std::uint64_t needed = first_needed_after(listing, first_in_wal);
+  // Other members may have uploaded the same entries meanwhile, but only with the times of their own clocks.
+  if (const auto own = listing.all.newest_chunk_of(writer.member_id); own && first_in_wal <= own->end.index + 1)
+    return std::min(needed, own->end.index);
+  // The first entries in the WAL of a restored member do not lead to its database, so they must stay out.
+  const std::uint64_t min = std::min(ports_.beginning(), listing.all.wal_begins_after(needed));
+  for (const Applied& moment : waiting())
+    if (moment.index > min && moment.index >= first_in_wal) return std::min(needed, moment.index - 1);
+  return needed;
+}
+
+std::uint64_t Shipper::first_needed_after(const Listing& listing, std::uint64_t first_in_wal) const {
+  const Writer& writer = ports_.writer;
   // Continuing the chunks with this member's key saves a base snapshot, if the WAL still reaches back to them.
-  if (const auto own = listing.coverage_for(writer.key()).resumption(writer.member_id)) {
-    const auto segments = wal::segments_in(writer.env, writer.log_directory);
-    if (segments && segments->front().index <= *own + 1) return *own;
-  }
+  const auto own = listing.coverage_for(writer.key()).resumption(writer.member_id);
+  if (own && first_in_wal <= *own + 1) return *own;
   if (const auto any = listing.all.resumption(writer.member_id)) return *any;
   // If someone emptied the folder while this member ran, continue after the last uploaded entry.
   return std::max(ports_.beginning(), sent_index_.load());

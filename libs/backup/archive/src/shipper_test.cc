@@ -262,6 +262,34 @@ TEST_CASE("shipper: times survive a restart, unless the WAL was replaced") {
   CHECK(journal.load().empty());
 }
 
+TEST_CASE("shipper: after an outage, a member uploads its own times of what another member has uploaded") {
+  for (const bool has_own_chunk : {false, true})
+    for (const bool restarts : {false, true}) {
+      Archiving member;
+      member.write(2);
+      if (has_own_chunk) REQUIRE(member.shipper->step());
+      member.away = true;
+      for (int round = 0; round < 3; ++round) member.write(2);
+      REQUIRE_FALSE(member.shipper->step());
+      member.away = false;
+      const std::vector<Applied> waiting = member.shipper->waiting();
+      Writer other = member.writer;
+      other.member_id = 2;
+      LogTail tail(member.disk, "/wal", 0);
+      const std::span<const Applied> last(&waiting.back(), 1);
+      REQUIRE(Folder{other, *member.store, member.timeline}.put_chunk(tail, tail.find(last, 0).value(), 0, last));
+      REQUIRE(TimeJournal(member.writer).save(waiting));
+      if (restarts) member.restart();
+      REQUIRE(member.shipper->step());
+
+      Reader reader = member.reader();
+      REQUIRE(member.disk.make_directories("/scratch"));
+      Catalog& catalog = reader.timelines().at(0);
+      const auto records = reader.time_records(catalog, std::vector(catalog.items), "/scratch").value();
+      CHECK(std::ranges::count(records, 1, &TimeRecord::member_id) == 4);
+    }
+}
+
 TEST_CASE("maintenance: an idle member notices a deleted chunk, and a new key") {
   Archiving member;
   member.write(3);

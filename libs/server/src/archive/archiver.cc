@@ -27,6 +27,7 @@ constexpr base::Duration kTimeForLastWrites = std::chrono::seconds(2);
 constexpr base::Duration kMaxSilentArchiveDelay = std::chrono::seconds(3);
 constexpr base::Duration kMaxArchiveCheckInterval = std::chrono::minutes(5);
 constexpr base::Duration kMaxListingTime = std::chrono::seconds(25);
+constexpr base::Duration kMaxCatchUpTime = std::chrono::seconds(5);
 constexpr int kUploadsPerCheck = 60;
 
 base::Duration archive_interval(const config::Config& config) {
@@ -244,7 +245,7 @@ base::Duration Archiver::delay() const {
 base::Result<base::Duration> Archiver::ship() {
   const MemberState& state = member_.state();
   // Only a member that has reached its cluster can learn its timeline.
-  if (is_suspended() || state.refilling || !(state.published || timelines_.known()) || !applied_now())
+  if (is_suspended() || is_catching_up() || !(state.published || timelines_.known()) || !applied_now())
     return kArchiveIdleInterval / 10;
   record_moment();
   if (state.shadow && !timelines_.known()) {
@@ -278,7 +279,12 @@ void Archiver::record_moment() {
     exports_.begin_early();
   }
   exports_.drop_early(shipper_.stats().newest.value_or(wal::Moment{}).index);
-  if (const auto now = applied_now()) shipper_.note(*now);
+  if (const auto now = applied_now(); now && !is_catching_up()) shipper_.note(*now);
+}
+
+bool Archiver::is_catching_up() const {
+  const MemberState& state = member_.state();
+  return state.refilling || (!state.published && writer_.clock.now() - started_at_ < kMaxCatchUpTime);
 }
 
 base::Result<archive::Applied> Archiver::caught_up(std::uint64_t wanted) {

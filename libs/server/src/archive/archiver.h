@@ -70,6 +70,9 @@ class Archiver {
   /// Waits for the next note_moment(). Returns false after stop().
   bool wait_for_tick();
   void record_moment();
+  /// After a start, the member applies entries long after they were committed, so its clock must not date them. A
+  /// member that finds no quorum still has to archive what it has, so this ends after a few seconds in any case.
+  bool is_catching_up() const;
   base::Result<> save_times();
   /// For how long an upload or a listing has been overdue.
   base::Duration delay() const;
@@ -91,6 +94,7 @@ class Archiver {
   const Target target_;
   const archive::Writer writer_;
   const base::Duration interval_;
+  const base::Instant started_at_ = writer_.clock.now();
   ArchiveExports exports_;
   archive::Maintenance maintenance_;
   archive::Shipper shipper_;

@@ -45,13 +45,17 @@ class Coverage {
   /// The newest state in any object, even if it cannot be restored.
   std::optional<wal::Moment> newest() const;
   const std::optional<Item>& newest_chunk() const { return newest_chunk_; }
+  std::optional<Item> newest_chunk_of(std::uint64_t member_id) const;
   std::optional<Item> newest_snapshot() const;
   /// The amount of WAL after the newest base snapshot. A chunk counts as at least 64 KiB, for the cost of its request.
   std::uint64_t bytes_since_snapshot() const { return bytes_since_snapshot_; }
 
-  /// The index after which this member should resume uploading: the end of the contiguous WAL that contains its newest
-  /// chunk. It then skips what other members have uploaded, but fills a gap that they have left.
+  /// The index after which the archive needs entries from this member: the end of the contiguous WAL that contains its
+  /// newest chunk, so that it fills a gap that the others have left.
   std::optional<std::uint64_t> resumption(std::uint64_t member_id) const;
+
+  /// The index after which the contiguous WAL up to `index` begins, or `index` itself if there is none.
+  std::uint64_t wal_begins_after(std::uint64_t index) const;
 
   /// Whether the state at `index`, or a later one, can be restored.
   bool reaches(std::uint64_t index) const;
@@ -70,7 +74,7 @@ class Coverage {
   std::vector<Item> snapshots_;
   std::vector<Run> runs_;
   std::optional<Item> newest_chunk_;
-  std::map<std::uint64_t, std::uint64_t> newest_of_member_;
+  std::map<std::uint64_t, Item> newest_of_member_;
   std::uint64_t bytes_since_snapshot_ = 0;
 };
 

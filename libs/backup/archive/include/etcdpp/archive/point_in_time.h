@@ -21,7 +21,7 @@ struct TimeRecord {
 
 /// The state that a point-in-time recovery restores.
 struct PointInTime {
-  /// The state to restore. It is empty if every record is later than the requested time.
+  /// The state to restore. It is empty if the requested time is before all records, by at least one clock.
   std::optional<wal::Moment> before{};
   /// The next recorded state.
   std::optional<wal::Moment> after{};
@@ -34,9 +34,10 @@ struct PointInTime {
 
 /// Finds the state at `time`, in milliseconds since 1970. It is a pure function.
 ///
-/// Each member's records yield a state, and the earliest one wins: a restore that is too late includes the accident
-/// that it should undo. A member is not counted if its records end before that time, or if they show that it was down
-/// or disconnected then.
+/// Each member's clock yields a state, and the earliest one wins: a restore that is too late includes the accident
+/// that it should undo. Where a member has no records, as when it was down, those of the others take their place,
+/// shifted by the difference between the clocks. A state that two members confirm yields only to a clock that is ahead
+/// of both in several records.
 PointInTime find_point_in_time(std::vector<TimeRecord> records, std::int64_t time);
 
 }  // namespace etcdpp::archive

@@ -73,7 +73,10 @@ class Shipper {
 
  private:
   base::Result<> list_folder();
+  /// The index after which uploading resumes, so that the archive gets all entries and all of this member's times.
   std::uint64_t resume_index(const Listing& listing) const;
+  /// The same for the entries alone.
+  std::uint64_t first_needed_after(const Listing& listing, std::uint64_t first_in_wal) const;
   /// Whether the newest archived state is part of this member's history.
   base::Result<bool> continues(const Coverage& coverage) const;
   base::Result<> send(std::span<const Applied> moments);
