@@ -2,7 +2,7 @@
 file(GLOB scripts CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" */*.py)
 list(FILTER scripts EXCLUDE REGEX "^support/")
 # These need an earlier release, large downloads or much data, so only tests/long has them.
-list(FILTER scripts EXCLUDE REGEX "/(lagging_member_memory|rolling_upgrade|users_upgrade|disaster_drill|shadow_setups|shadow_patroni).py$")
+list(FILTER scripts EXCLUDE REGEX "/(lagging_member_memory|rolling_upgrade|users_upgrade|disaster_drill|shadow_setups|shadow_patroni|azure_backups).py$")
 foreach(script IN LISTS scripts)
   get_filename_component(subject "${script}" DIRECTORY)
   get_filename_component(name "${script}" NAME_WE)
