@@ -34,6 +34,7 @@ def archive_restores_with_the_revisions_of_etcd():
         ("latest", ["--latest"], 4),
         ("by-time", ["--to-time", "2026-12-29T01:42:22Z"], 3),
         ("by-revision", ["--to-revision", str(wanted[3]["mod_revision"])], 4),
+        ("as-archived", ["--to-revision", "8"], 4),
         ("earlier", ["--to-revision", str(wanted[2]["mod_revision"])], 3),
     ):
         told = succeeds(f"{name} is restored", CTL, "restore", "archive", *target, "--data-dir", name)

@@ -115,6 +115,12 @@ std::vector<RevisionRange> with_windows(std::vector<RevisionRange> ranges, const
   return joined;
 }
 
+bool ends_with_revision(const archive::Catalog& timeline, std::uint64_t index, std::int64_t revision) {
+  return std::ranges::any_of(timeline.items, [&](const archive::Item& item) {
+    return item.end.index == index && item.end.revision == revision;
+  });
+}
+
 void name_objects(PastReport& report, const PastSources& sources) {
   const auto rename = [&sources](std::string& text) { text = sources.about_objects(std::move(text)); };
   std::ranges::for_each(report.doubts, rename);
@@ -148,15 +154,24 @@ base::Result<PastReport> find_past_state(PastSources& sources, const PastWish& w
   auto found = search.run(may_skip_chapters ? kNeeded : kAll, work.path() + "/first");
   // Perhaps the moments have misled. If not, this gives the better message.
   if (!found && may_skip_chapters) found = search.run(kAll, work.path() + "/all");
-  // The archive may have counted v2 probes as revisions. The wanted one then comes later than the objects' names say.
+  // An archive of 0.3.0 may have counted v2 probes as revisions. Then the wanted revision comes later than the names of
+  // its objects say, or only these names have it.
   if (!found && found.error().code == recovery::Errc::kUnreachable && wish.state.revision && !wish.state.index &&
       sources.timeline != nullptr && !fetched.shortfall) {
-    const archive::Span rest{sources.timeline->span_of(*wish.state.revision).from, fetched.times.last->index};
+    const archive::Span span = sources.timeline->span_of(*wish.state.revision);
     ETCDPP_TRY(base::posix_env().make_directories(work.path() + "/rest"));
-    ETCDPP_ASSIGN(fetched.directories, sources.reader.fetch(*sources.timeline, rest, work.path() + "/rest"));
+    ETCDPP_ASSIGN(fetched.directories, sources.reader.fetch(*sources.timeline, {span.from, fetched.times.last->index},
+                                                            work.path() + "/rest"));
     paths = fetched.directories;
     paths.insert(paths.end(), sources.files.begin(), sources.files.end());
     found = search.run(kAll, work.path() + "/later");
+    if (!found && ends_with_revision(*sources.timeline, span.to, *wish.state.revision)) {
+      const PastWish by_index{.state = {.index = span.to}, .dry_run = wish.dry_run};
+      auto named =
+          PastSearch{by_index, fetched, paths, rows, scratch, clock, progress}.run(kAll, work.path() + "/named");
+      if (named && named->point && named->point->v2_probes.explain(*wish.state.revision, named->point->revision))
+        found = std::move(named);
+    }
   }
   if (!found) {
     base::Error error(found.error().code, sources.about_objects(found.error().details()));
