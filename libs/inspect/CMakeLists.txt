@@ -5,7 +5,7 @@ etcdpp_add_library(inspect
     src/log/errc.cc src/log/entries/entry_view.cc src/log/entries/minimal_version.cc src/log/entries/schema.cc
     src/log/walk/frame_walker.cc src/log/walk/log_check.cc src/log/walk/log_files.cc src/log/walk/log_walker.cc
     src/log/walk/record_shape.cc src/log/text/output.cc src/log/text/payload_text.cc src/log/text/text_out.cc
-    src/log/text/verdict_text.cc src/log/history/store_model.cc src/log/frames/filter.cc src/log/frames/frame_printer.cc
+    src/log/text/verdict_text.cc src/log/frames/filter.cc src/log/frames/frame_printer.cc
     src/log/frames/write_documents.cc src/log/commands/diff.cc src/log/commands/dump.cc src/log/commands/history.cc
     src/log/commands/records.cc src/log/commands/salvage.cc src/log/commands/summary.cc src/log/commands/verify.cc
     src/database/auth_command.cc src/database/bolt_history.cc src/database/bolt_salvage.cc src/database/bolt_source.cc
@@ -20,14 +20,16 @@ etcdpp_add_library(inspect
     src/database/excerpt.cc src/database/history_difference.cc src/log_ahead.cc src/log_rest.cc src/log_rest_text.cc src/running_member.cc src/database/lost_ranges.cc
     src/database/older_commit.cc src/database/one_commit.cc
     src/log/entries/request_parts.cc src/log/walk/effective_log.cc src/log/history/history_printer.cc
-    src/log/history/inference.cc src/log/history/key_knowledge.cc src/log/history/logged_keys.cc
-    src/log/history/logged_users.cc src/log/history/refusals.cc src/log/history/v2_keys.cc src/log/history/witness.cc
+    src/log/history/v2_keys.cc
     src/database/cataloged_file.cc src/database/key_catalog.cc src/log/frames/frame_details.cc src/log/commands/log_map.cc
     src/database/file_check.cc src/start/member_files.cc src/start/start_checks.cc src/start/start_verdict.cc
     src/start/repairs.cc
     src/log/entries/entry_times.cc src/log/changes/proofs.cc src/log/changes/swap.cc src/log/changes/stored_rows.cc
     src/log/changes/put_candidates.cc src/log/changes/partial_store.cc src/log/changes/partial_store_plan.cc
     src/log/changes/partial_store_write.cc src/log/commands/changes.cc
+    src/log/changes/auth_periods.cc src/log/changes/change_reader.cc src/log/changes/deduction.cc
+    src/log/changes/key_focus.cc src/log/changes/key_knowledge.cc src/log/changes/logged_keys.cc
+    src/log/changes/logged_users.cc src/log/changes/refusals.cc src/log/changes/witness.cc
   DEPS etcdpp::base etcdpp::wal etcdpp::bolt etcdpp::backend etcdpp::mvcc etcdpp::exchange etcdpp::kubernetes
   PRIVATE_DEPS etcdpp::repair etcdpp::auth etcdpp::proto etcdpp::messages fmt::fmt $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 
@@ -41,7 +43,8 @@ etcdpp_compile_alone(src/log/commands/questions_test.cc src/log/commands/salvage
 
 etcdpp_add_test(inspect_changes_test
   SOURCES src/log/entries/entry_times_test.cc src/log/changes/put_candidates_test.cc
-  DEPS etcdpp::inspect etcdpp::proto)
+    src/log/changes/auth_periods_test.cc src/log/changes/key_focus_test.cc
+  DEPS etcdpp::inspect etcdpp::auth etcdpp::proto etcdpp::messages)
 
 etcdpp_add_test(inspect_database_test
   SOURCES src/database/commands_test.cc src/database/damage_test.cc src/database/lost_tree_test.cc src/database/samples_test.cc

@@ -1,67 +1,85 @@
 #include "partial_store.h"
 
 #include <algorithm>
+#include <limits>
+
+#include <fmt/format.h>
 
 namespace etcdpp::inspect::log {
 
-void PartialStore::report_to(const KeySelector& keys, Report report) {
-  selector_ = &keys;
-  report_ = std::move(report);
+PartialStore::PartialStore(const Inputs& inputs) : in_(inputs) {
+  if (in_.leases != nullptr)
+    for (const auto& [id, exists] : *in_.leases) lease_of(id).exists = exists;
   // The deletion of a range reports only the keys that have a state.
-  if (!keys.prefix) state_of(keys.key);
+  if (!in_.keys.prefix) state_of(in_.keys.key);
 }
 
-void PartialStore::start_empty() {
+void PartialStore::start_empty(std::uint64_t last) {
   keys_.clear();
+  if (last < std::numeric_limits<std::uint32_t>::max()) logged_.emplace(in_.log);
   revision_ = Between::exactly(1);
   complete_since_ = 1;
   exact_ = true;
 }
 
 void PartialStore::reach_database() {
-  const StoredRows& stored = *in_.database;
-  revision_ = Between::exactly(stored.facts().revision);
+  const Witness::Facts& stored = in_.database->facts();
+  revision_ = Between::exactly(stored.revision);
   leases_.clear();
   load_keys(revision_.least);
-  for (const std::uint64_t id : stored.leases()) assume_lease(id);
-  compacted_ = stored.witness().compacted();
-  alarms_ = stored.alarms();
-  users_ = LoggedUsers(stored.facts().users);
+  for (const std::uint64_t id : stored.leases) assume_lease(id);
+  compacted_ = stored.compacted;
+  alarms_ = stored.alarms;
+  users_ = LoggedUsers(stored.users);
   exact_ = true;
 }
 
 // Compares the deduced keys with those that the database has at a revision, and continues with the latter.
 void PartialStore::load_keys(std::int64_t revision) {
-  const auto& stored = in_.database->keys();
   for (const auto& each : keys_) {
-    const KeyKnowledge& known = state_of(each.first).numbers;
-    const auto found = stored.find(each.first);
-    const StoredRows::Row* const row = found == stored.end() ? nullptr : found->second.at(revision);
-    const bool exists = row != nullptr && row->version != 0;
-    if (!known.version.holds(exists ? row->version : 0) || !known.modified.holds(exists ? row->at.main : 0))
-      in_.proofs.contradict();
-    const Clues& clues = clues_of(each.first);
-    if (!exists && clues.sole_deletion.index != 0) in_.proofs.prove(clues.sole_deletion);
-    if (!exists && clues.last_put.index != 0) in_.proofs.disprove(clues.last_put);
+    const State& state = state_of(each.first);
+    if (const auto row = in_.database->row_during(each.first, Between::exactly(revision)))
+      compare_with_row(each.first, state, *row);
   }
   keys_.clear();
   clues_.clear();
   for (auto& each : leases_) each.second.keys.clear();
-  for (const auto& [name, key] : stored) {
+  for (const auto& [name, key] : in_.database->keys()) {
     const StoredRows::Row* const row = key.at(revision);
     if (row == nullptr || row->version == 0) continue;
-    const KeyKnowledge numbers{Between::exactly(row->created), Between::exactly(row->at.main),
-                               Between::exactly(row->version), Between::exactly(row->lease), std::nullopt};
-    keys_.emplace_hint(keys_.end(), name, State{numbers, row->at});
+    keys_.emplace_hint(keys_.end(), name, state_in(row));
     if (row->lease == 0) continue;
-    Lease& lease = lease_of(static_cast<std::uint64_t>(row->lease));
-    lease.exists = Answer::kYes;
-    lease.keys.insert(name);
+    assume_lease(static_cast<std::uint64_t>(row->lease));
+    attach(name, static_cast<std::uint64_t>(row->lease));
   }
   complete_since_ = revision;
 }
 
+PartialStore::State PartialStore::state_in(const StoredRows::Row* row) {
+  if (row == nullptr || row->version == 0) return {KeyKnowledge::absent()};
+  return {{Between::exactly(row->created), Between::exactly(row->at.main), Between::exactly(row->version),
+           Between::exactly(row->lease)},
+          row->at};
+}
+
+void PartialStore::compare_with_row(base::BytesView key, const State& state, const StoredRows::Row* row) {
+  const bool exists = row != nullptr && row->version != 0;
+  if (!state.numbers.version.holds(exists ? row->version : 0) ||
+      !state.numbers.modified.holds(exists ? row->at.main : 0))
+    in_.proofs.contradict();
+  const Clues& clues = clues_of(key);
+  if (!exists && clues.sole_deletion.index != 0) in_.proofs.prove(clues.sole_deletion);
+  if (!exists && clues.last_put.index != 0) in_.proofs.disprove(clues.last_put);
+}
+
 PartialStore::State& PartialStore::state_of(base::BytesView key) {
+  if (logged_) {
+    const LoggedKeys::Slot* const slot = logged_->find(key);
+    if (slot == nullptr) return copy_ = {KeyKnowledge::absent()};
+    return copy_ = {{Between::exactly(slot->created), Between::exactly(slot->modified), Between::exactly(slot->version),
+                     Between::exactly(static_cast<std::int64_t>(slot->lease))},
+                    LoggedValue{slot->value_position, slot->value_size}};
+  }
   auto found = keys_.find(key);
   if (found == keys_.end()) {
     KeyKnowledge initial;
@@ -69,16 +87,39 @@ PartialStore::State& PartialStore::state_of(base::BytesView key) {
     found = keys_.emplace(key, State{knows_all_in(key, {}) ? KeyKnowledge::absent() : initial}).first;
   }
   State& state = found->second;
-  if (complete_since_ != 0) return state;
-  // Any revocation may have deleted a key that got its lease before the WAL begins.
-  Clues& clues = clues_of(key);
-  const bool revoked = std::exchange(clues.revocations, revocations_) != revocations_;
-  if (revoked && state.numbers.lease.most == Between::kLargest) {
-    state.numbers = state.numbers.or_else(KeyKnowledge::absent());
-    clues.sole_deletion = {};
-    if (!clues.after_last_put.numbers.lease.exact()) clues.last_put = {};
+  if (complete_since_ == 0) {
+    // Any revocation may have deleted a key that got its lease before the WAL begins.
+    Clues& clues = clues_of(key);
+    const bool revoked = std::exchange(clues.revocations, revocations_) != revocations_;
+    if (revoked && state.numbers.lease.most == Between::kLargest) {
+      state.numbers = state.numbers.or_else(KeyKnowledge::absent());
+      clues.sole_deletion = {};
+      if (!clues.after_last_put.numbers.lease.exact()) clues.last_put = {};
+    }
   }
+  if (before_database()) ask_database(key, state);
   return state;
+}
+
+// A request looks at a key before it changes it, so the first look is at the state that `revision_` describes.
+void PartialStore::ask_database(base::BytesView key, State& state) {
+  if (std::exchange(clues_of(key).asked, index_) == index_) return;
+  const auto row = in_.database->row_during(key, revision_);
+  if (!row) return;
+  compare_with_row(key, state, *row);
+  if (!state.numbers.exact() || std::holds_alternative<std::monostate>(state.value)) state = state_in(*row);
+  const auto lease = static_cast<std::uint64_t>(state.numbers.lease.least);
+  if (lease == 0) return;
+  assume_lease(lease);
+  attach(key, lease);
+}
+
+Between PartialStore::match(base::BytesView key, const Put* put, Between revision, OperationId writer) {
+  if (!before_database() || !follows(key)) return revision;
+  const auto matched =
+      in_.database->match(*request_.entry, key, put, revision, in_.reaches_database ? writer : OperationId());
+  if (!matched) status_ = matched.error();
+  return matched.value_or(revision);
 }
 
 PartialStore::Clues& PartialStore::clues_of(base::BytesView key) {
@@ -88,15 +129,37 @@ PartialStore::Clues& PartialStore::clues_of(base::BytesView key) {
 }
 
 PartialStore::Lease& PartialStore::lease_of(std::uint64_t id) {
-  return leases_.try_emplace(id, Lease{.exists = exact_ || id == 0 ? Answer::kNo : Answer::kMaybe}).first->second;
+  const bool knows_all = exact_ || in_.leases != nullptr;
+  return leases_.try_emplace(id, Lease{.exists = knows_all || id == 0 ? Answer::kNo : Answer::kMaybe}).first->second;
 }
 
-std::vector<base::Bytes> PartialStore::keys_in(base::BytesView key, base::BytesView end) const {
-  if (end.empty()) return {base::Bytes(key)};
-  std::vector<base::Bytes> names;
-  for (auto at = keys_.lower_bound(key); at != keys_.end() && Range{key, end}.includes(at->first); ++at)
-    if (at->second.numbers.exists() != Answer::kNo) names.push_back(at->first);
-  return names;
+void PartialStore::each_key_in(base::BytesView key, base::BytesView end,
+                               const std::function<bool(const base::Bytes&)>& visit) {
+  constexpr std::size_t kKeysAtOnce = 256;
+  base::Bytes from(key);
+  if (end.empty()) {
+    visit(from);
+    return;
+  }
+  for (;;) {
+    std::vector<base::Bytes> names = logged_ ? logged_->keys_in(from, end, kKeysAtOnce) : std::vector<base::Bytes>();
+    for (auto at = keys_.lower_bound(from);
+         at != keys_.end() && names.size() < kKeysAtOnce && Range{key, end}.includes(at->first); ++at)
+      if (state_of(at->first).numbers.exists() != Answer::kNo) names.push_back(at->first);
+    if (!std::ranges::all_of(names, std::cref(visit)) || names.size() < kKeysAtOnce) return;
+    from = names.back() + '\0';
+  }
+}
+
+std::vector<base::Bytes> PartialStore::keys_of(std::uint64_t lease) {
+  if (logged_) return logged_->keys_of(lease);
+  std::set<base::Bytes, std::less<>>& keys = lease_of(lease).keys;
+  if (before_database() && complete_since_ == 0) {
+    // These keys may have got the lease before the WAL begins.
+    for (const base::Bytes* const key : in_.database->keys_of(lease))
+      if (state_of(*key).numbers.lease.most == Between::kLargest) keys.insert(*key);
+  }
+  return {keys.begin(), keys.end()};
 }
 
 bool PartialStore::knows_all_in(base::BytesView key, base::BytesView end) const {
@@ -125,19 +188,23 @@ OperationId PartialStore::id_of(base::BytesView operation) const {
 }
 
 base::Result<> PartialStore::apply(const EntryView& entry, const char* doubt) {
+  index_ = entry.index;
   if (!exact_) revision_ = in_.proofs.bound(entry.index - 1, revision_);
-  if (before_database() && complete_since_ == 0 && revision_.exact() &&
-      revision_.least >= in_.database->witness().compacted())
+  if (before_database() && in_.reaches_database && complete_since_ == 0 && revision_.exact() &&
+      revision_.least >= in_.database->facts().compacted)
     load_keys(revision_.least);
 
   request_ = Request{.entry = &entry, .facts = in_.proofs.of(entry.index), .doubt = exact_ ? nullptr : doubt};
-  if (entry.request != nullptr && is_admitted(entry)) {
+  if (entry.request != nullptr && exact_) request_.refusal = admit(entry);
+  if (entry.request != nullptr && request_.refusal.empty()) {
     if (!exact_) request_.swap = read_swap(entry);
     if (request_.swap && in_.trust_kubernetes) learn_from_swap(*request_.swap);
     request_.revision = revision_.next().within(request_.facts.after);
     execute();
     apply_other(entry);
   }
+  if (entry.kind == "put" && request_.writes == Answer::kNo && request_.refusal.empty())
+    request_.refusal = in_.database != nullptr ? "the database does not have this write" : "it made no revision";
   if (request_.writes == Answer::kYes) revision_ = request_.revision;
   if (request_.writes == Answer::kMaybe) revision_.most = revision_.next().most;
   if (!exact_) {
@@ -147,21 +214,31 @@ base::Result<> PartialStore::apply(const EntryView& entry, const char* doubt) {
   return status_ ? in_.log.status() : status_;
 }
 
-// Returns false if an alarm or authentication certainly refuses the request.
-bool PartialStore::is_admitted(const EntryView& entry) {
+std::string PartialStore::admit(const EntryView& entry) {
   constexpr std::uint64_t kNoSpaceAlarm = 1, kCorruptAlarm = 2;
-  if (!exact_) return true;
   const std::uint32_t kind = entry.request->number;
-  for (const auto& alarm : alarms_) {
-    if (alarm.second == kCorruptAlarm && kind >= kRequestRange && kind <= kRequestLeaseRevoke) return false;
-    bool grows = kind == kRequestLeaseGrant;
-    for_each_operation(entry, [&](const Operation& one) { grows = grows || one.what == Operation::What::kPut; });
-    if (alarm.second == kNoSpaceAlarm && grows) return false;
-  }
-  const auto all_keys = [this](std::int64_t id, const std::function<bool(base::BytesView)>& holds) {
-    return std::ranges::all_of(lease_of(static_cast<std::uint64_t>(id)).keys, holds);
+  const auto has_alarm = [this](std::uint64_t type) {
+    return std::ranges::any_of(alarms_, [type](const auto& alarm) { return alarm.second == type; });
   };
-  return users_.apply(entry, all_keys).empty();
+  if (has_alarm(kCorruptAlarm) && kind >= kRequestRange && kind <= kRequestLeaseRevoke)
+    return "etcdserver: corrupt cluster";
+  if (has_alarm(kNoSpaceAlarm)) {
+    bool grows = kind == kRequestLeaseGrant;
+    each_put(entry, [&grows](const Put&) { grows = true; });
+    if (grows) return "etcdserver: no space";
+  }
+  // A client may put many keys with one lease. As long as nobody else adds one, they are examined only once.
+  sender_.clear();
+  const auto all_keys = [&](std::int64_t id, const std::function<bool(base::BytesView)>& holds) {
+    const auto lease = static_cast<std::uint64_t>(id);
+    sender_ = fmt::format("{} {} {}", users_.revision(), entry.auth_revision, entry.user);
+    if (const auto known = lease_writers_.find(lease); known != lease_writers_.end() && known->second == sender_)
+      return true;
+    if (!std::ranges::all_of(keys_of(lease), std::cref(holds))) return false;
+    if (leases_.contains(lease)) lease_writers_[lease] = sender_;
+    return true;
+  };
+  return users_.apply(entry, all_keys);
 }
 
 // Applies the requests that change no key.

@@ -5,6 +5,8 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
+#include <string_view>
 #include <unordered_set>
 #include <utility>
 #include <variant>
@@ -12,7 +14,8 @@
 
 #include <etcdpp/inspect/log/changes.h>
 
-#include "log/history/logged_users.h"
+#include "logged_keys.h"
+#include "logged_users.h"
 #include "put_candidates.h"
 #include "stored_rows.h"
 #include "swap.h"
@@ -32,8 +35,16 @@ class PartialStore {
   struct Inputs {
     EffectiveLog& log;
     Proofs& proofs;
-    /// Null, or a database whose applied index is among the entries, or just before them.
+    /// The keys whose changes are reported.
+    const KeySelector& keys;
+    /// The keys that need a state. Null stands for all.
+    const KeyFocus* focus = nullptr;
+    /// Null, or a database that has applied the entries before reach_database().
     StoredRows* database = nullptr;
+    /// Its applied index is among the entries, or just before them.
+    bool reaches_database = false;
+    /// Null, or all leases that may exist before the first entry.
+    const std::map<std::uint64_t, Answer>* leases = nullptr;
     /// Assumes that Kubernetes objects are written as the API server does it: each attempt to create one has a new UID,
     /// and each swap expects a revision that the key really had.
     bool trust_kubernetes = false;
@@ -41,20 +52,19 @@ class PartialStore {
   /// Receives a change, without the fields that describe its entry.
   using Report = std::function<void(Change&)>;
 
-  explicit PartialStore(const Inputs& inputs) : in_(inputs) {}
+  explicit PartialStore(const Inputs& inputs);
 
-  /// `keys` must outlive the store.
-  void report_to(const KeySelector& keys, Report report);
-  /// The next entry is the first of a new cluster.
-  void start_empty();
-  /// The lease exists before the next entry.
-  void assume_lease(std::uint64_t id) { lease_of(id).exists = Answer::kYes; }
+  void report_to(Report report) { report_ = std::move(report); }
+  /// The next entry is the first of a new cluster, and no entry will have a higher index than `last`.
+  void start_empty(std::uint64_t last);
   /// The previous entry was the last that the database has applied.
   void reach_database();
 
   /// Applies the next entry, which the log has loaded. `doubt` is null, or says why it may have been refused.
   base::Result<> apply(const EntryView& entry, const char* doubt);
   Between revision() const { return revision_; }
+  /// Why the last request changed nothing, in etcd's words where it has them. It is empty if no reason is known.
+  std::string_view refusal() const { return request_.refusal; }
 
  private:
   struct LoggedValue {
@@ -62,7 +72,6 @@ class PartialStore {
     std::size_t size = 0;
   };
   struct State {
-    /// Its `value` is not used.
     KeyKnowledge numbers;
     /// The value if the key exists: unknown, in the WAL, or in the database.
     std::variant<std::monostate, LoggedValue, mvcc::Revision> value{};
@@ -79,6 +88,8 @@ class PartialStore {
     std::int64_t outdated = 0;
     /// The value of `revocations_` when the state was last brought up to date.
     std::uint64_t revocations = 0;
+    /// The last entry before which the database was asked for the state.
+    std::uint64_t asked = 0;
     bool from_kubernetes = false;
     /// The last attempt to create a Kubernetes object that did not certainly fail.
     OperationId creation{};
@@ -106,22 +117,39 @@ class PartialStore {
     std::vector<Step> steps{};
     int branches = 0;
     const char* doubt = nullptr;
+    std::string refusal{};
+    /// Whichever branches it takes, it writes unless it is refused.
+    bool must_write = false;
+    /// If it has certainly made a known revision: the rows that are left of it, and whether those are all.
+    std::span<const StoredRows::Write> stored{};
+    bool is_all_stored = false;
     Answer writes = Answer::kNo;
     std::optional<std::int64_t> sub_revision = 0;
   };
   static constexpr std::uint32_t kOpRevoke = 100;
 
   // partial_store.cc
+  bool follows(base::BytesView key) const { return in_.focus == nullptr || in_.focus->has(key); }
+  /// The state of a key that the store follows. With `logged_`, it is a copy, which is valid until the next call.
   State& state_of(base::BytesView key);
+  void ask_database(base::BytesView key, State& state);
+  void compare_with_row(base::BytesView key, const State& state, const StoredRows::Row* row);
+  static State state_in(const StoredRows::Row* row);
   Clues& clues_of(base::BytesView key);
   Lease& lease_of(std::uint64_t id);
-  std::vector<base::Bytes> keys_in(base::BytesView key, base::BytesView end) const;
+  void assume_lease(std::uint64_t id) { lease_of(id).exists = Answer::kYes; }
+  /// Visits one key, or those of a range that may exist, until `visit` returns false. It may delete them.
+  void each_key_in(base::BytesView key, base::BytesView end, const std::function<bool(const base::Bytes&)>& visit);
+  /// The keys that may be attached to a lease, in order.
+  std::vector<base::Bytes> keys_of(std::uint64_t lease);
   /// Whether `keys_` has all keys that exist in this range.
   bool knows_all_in(base::BytesView key, base::BytesView end) const;
   /// The result is valid until the next call.
   std::optional<base::BytesView> value_of(const State& state);
   void load_keys(std::int64_t revision);
-  bool is_admitted(const EntryView& entry);
+  /// Why an alarm or authentication certainly refuses the request, or empty.
+  std::string admit(const EntryView& entry);
+  Between match(base::BytesView key, const Put* put, Between revision, OperationId writer = {});
   void apply_other(const EntryView& entry);
   OperationId id_of(base::BytesView operation) const;
   bool before_database() const { return in_.database != nullptr && !exact_; }
@@ -133,7 +161,9 @@ class PartialStore {
   Answer evaluate(const Compare& compare);
   bool plan(std::uint32_t what, base::BytesView body, int branch, int depth);
   bool plan_txn(base::BytesView body, int branch, int depth);
-  bool require(Answer condition, const char* doubt);
+  bool plan_put(Step& step);
+  bool plan_deletion(Step& step);
+  bool require(Answer condition, const char* doubt, const char* refusal);
 
   // partial_store_write.cc. `doubt` is null if the step is certainly executed.
   void execute();
@@ -141,18 +171,25 @@ class PartialStore {
   void delete_range(const Step& step, const char* doubt);
   void revoke(const Step& step, const char* doubt);
   void erase(base::BytesView key, const Step& step, const char* doubt);
+  bool is_stored(base::BytesView key, bool deletion, const char* doubt);
+  void take_row(const StoredRows::Write& write);
+  void set_state(base::BytesView key, State& state, const State& next);
   void detach(base::BytesView key, const State& state);
+  void attach(base::BytesView key, std::uint64_t lease);
   void record(Change change, const Step& step, const char* doubt);
 
   const Inputs in_;
-  const KeySelector* selector_ = nullptr;
   Report report_;
   base::Result<> status_;
   base::Bytes value_;
   Request request_;
+  std::uint64_t index_ = 0;
 
   Between revision_{1, Between::kLargest};
   std::map<base::Bytes, State, std::less<>> keys_;
+  /// After start_empty(), this takes the place of `keys_`, and of the keys in `leases_`.
+  std::optional<LoggedKeys> logged_;
+  State copy_;
   std::map<std::uint64_t, Lease> leases_;
   /// The revision since which `keys_` has every key, or 0.
   std::int64_t complete_since_ = 0;
@@ -160,8 +197,11 @@ class PartialStore {
   /// Everything is known, including the three members below.
   bool exact_ = false;
   std::int64_t compacted_ = 0;
-  StoredRows::Alarms alarms_;
+  Witness::Alarms alarms_;
   LoggedUsers users_;
+  /// The sender of the request with its auth revisions, and for some leases a sender that may write all of their keys.
+  std::string sender_;
+  std::map<std::uint64_t, std::string> lease_writers_;
 
   std::map<base::Bytes, Clues, std::less<>> clues_;
   /// Ranges in which no key from before the WAL is left.

@@ -52,23 +52,24 @@ void PartialStore::observe(base::BytesView key, std::int64_t revision) {
 
 Answer PartialStore::evaluate(const Compare& compare) {
   if (!compare.end.empty() && !knows_all_in(compare.key, compare.end)) return Answer::kMaybe;
-  const std::vector<base::Bytes> names = keys_in(compare.key, compare.end);
-  Answer all = names.empty() ? KeyKnowledge::absent().satisfies(compare) : Answer::kYes;
-  for (const base::Bytes& name : names) {
+  std::optional<Answer> found;
+  each_key_in(compare.key, compare.end, [&](const base::Bytes& name) {
     const State& state = state_of(name);
-    KeyKnowledge known = state.numbers;
-    if (compare.target == Compare::kValue)
-      if (const auto value = value_of(state)) known.value.emplace(*value);
-    const bool may_be_left_out = !compare.end.empty() && known.exists() != Answer::kYes;
-    all = std::min(all, may_be_left_out ? Answer::kMaybe : known.satisfies(compare));
-  }
+    const auto value = compare.target == Compare::kValue ? value_of(state) : std::nullopt;
+    const bool may_be_left_out = !compare.end.empty() && state.numbers.exists() != Answer::kYes;
+    found = std::min(found.value_or(Answer::kYes),
+                     may_be_left_out ? Answer::kMaybe : state.numbers.satisfies(compare, value));
+    return found != Answer::kNo;
+  });
+  const Answer all = found.value_or(KeyKnowledge::absent().satisfies(compare, std::nullopt));
   if (all != Answer::kMaybe) return all;
   if (request_.swap && compare.number > 0 && compare.number <= clues_of(compare.key).outdated) return Answer::kNo;
   return exact_ ? (compare.accepts(0) ? Answer::kYes : Answer::kNo) : all;  // etcd takes an unknown target as equal
 }
 
-bool PartialStore::require(Answer condition, const char* doubt) {
+bool PartialStore::require(Answer condition, const char* doubt, const char* refusal) {
   if (condition != Answer::kYes && request_.doubt == nullptr) request_.doubt = doubt;
+  if (condition == Answer::kNo && request_.refusal.empty()) request_.refusal = refusal;
   return condition != Answer::kNo;
 }
 
@@ -77,27 +78,43 @@ bool PartialStore::plan(std::uint32_t what, base::BytesView body, int branch, in
   if (what == kOpRange) {
     const std::int64_t wanted = read_range(body, false).revision;
     const Answer is_there = wanted >= compacted_ && wanted <= revision_.least ? Answer::kYes : Answer::kNo;
-    return wanted == 0 || require(exact_ ? is_there : Answer::kMaybe, "it reads a revision that may not have existed");
+    return wanted == 0 || require(exact_ ? is_there : Answer::kMaybe, "it reads a revision that may not have existed",
+                                  wanted > revision_.least ? "mvcc: required revision is a future revision"
+                                                           : "mvcc: required revision has been compacted");
   }
   Step step{what, body, branch, request_.revision};
-  if (what == kOpPut) {
-    const Put write = read_put(body);
-    if (write.lease != 0 && !require(lease_of(write.lease).exists, "a lease may not have existed")) return false;
-    if ((write.ignore_value || write.ignore_lease) &&
-        !require(state_of(write.key).numbers.exists(), "a key may not have existed"))
-      return false;
-    if (request_.facts.skipped == id_of(body).offset) return false;
-    if (before_database()) step.revision = in_.database->match(write.key, &write, step.revision, id_of(body));
-    if (step.revision.empty()) return false;
-  } else if (what == kOpDelete) {
-    const Range range = read_range(body, true);
-    if (range.end.empty() && state_of(range.key).numbers.exists() == Answer::kYes) {
-      if (before_database()) step.revision = in_.database->match(range.key, nullptr, step.revision, id_of(body));
-      if (step.revision.empty()) return false;
-    }
-  }
+  if ((what == kOpPut && !plan_put(step)) || (what == kOpDelete && !plan_deletion(step))) return false;
   request_.steps.push_back(step);
   return true;
+}
+
+bool PartialStore::plan_put(Step& step) {
+  const Put write = read_put(step.body);
+  // The state of the key may show that its lease exists.
+  const bool keeps = write.ignore_value || write.ignore_lease;
+  const Answer exists =
+      keeps || (!exact_ && follows(write.key)) ? state_of(write.key).numbers.exists() : Answer::kMaybe;
+  if (write.lease != 0 &&
+      !require(lease_of(write.lease).exists, "a lease may not have existed", "etcdserver: requested lease not found"))
+    return false;
+  if (keeps && !require(exists, "a key may not have existed", "etcdserver: key not found")) return false;
+  if (request_.facts.skipped == id_of(step.body).offset) return false;
+  step.revision = match(write.key, &write, step.revision, id_of(step.body));
+  request_.must_write = true;
+  return !step.revision.empty();
+}
+
+bool PartialStore::plan_deletion(Step& step) {
+  if (exact_) return true;
+  const Range range = read_range(step.body, true);
+  bool deletes = false;
+  each_key_in(range.key, range.end, [&](const base::Bytes& key) {
+    deletes = state_of(key).numbers.exists() == Answer::kYes;
+    if (deletes) step.revision = match(key, nullptr, step.revision);
+    return !deletes;
+  });
+  request_.must_write = request_.must_write || deletes;
+  return !deletes || !step.revision.empty();
 }
 
 bool PartialStore::plan_txn(base::BytesView body, int branch, int depth) {
@@ -117,15 +134,20 @@ bool PartialStore::plan_txn(base::BytesView body, int branch, int depth) {
   if (succeeds == Answer::kMaybe && is_proved(false)) succeeds = Answer::kNo;
 
   std::vector<Step>& steps = request_.steps;
+  const bool wrote_before = request_.must_write;
+  bool always_writes = true;
   const auto follow = [&](bool success, int number) {
     const std::size_t before = steps.size();
     bool possible = true;
+    request_.must_write = wrote_before;
     // An impossible operation does not end the walk, because a later one may show that the request can be refused.
     each_operation(body, success, [&](std::uint32_t what, base::BytesView inner) {
       if (what <= kOpTxn && !plan(what, inner, number, depth)) possible = false;
       return true;
     });
     if (!possible) steps.resize(before);
+    if (possible) always_writes = always_writes && request_.must_write;
+    request_.must_write = always_writes;
     return possible;
   };
   if (succeeds != Answer::kMaybe) return follow(succeeds == Answer::kYes, branch);

@@ -19,9 +19,11 @@ void PartialStore::execute() {
     if (request_.doubt == nullptr && !exact_) in_.proofs.contradict();
     return;
   }
+  request_.refusal.clear();
 
   std::vector<Step>& steps = request_.steps;
-  if (request_.facts.after.least > revision_.most) request_.facts.writes = Answer::kYes;
+  if (request_.facts.after.least > revision_.most || (request_.must_write && request_.doubt == nullptr))
+    request_.facts.writes = Answer::kYes;
   if (request_.facts.writes == Answer::kYes) {
     request_.doubt = nullptr;
     if (std::ranges::all_of(steps, [&](const Step& step) { return step.branch == steps.front().branch; }))
@@ -39,12 +41,19 @@ void PartialStore::execute() {
   }
   for (const Step& step : steps)
     if (doubt_about(step) == nullptr) request_.revision = request_.revision.within(step.revision);
+  if (before_database() && request_.facts.writes == Answer::kYes && request_.revision.exact()) {
+    request_.stored = in_.database->writes_at(request_.revision.least);
+    request_.is_all_stored = request_.revision.least > in_.database->facts().compacted;
+  }
   for (Step& step : steps) {
     step.revision = step.revision.within(request_.revision);
     if (step.what == kOpPut) put(step, doubt_about(step));
     if (step.what == kOpDelete) delete_range(step, doubt_about(step));
     if (step.what == kOpRevoke) revoke(step, doubt_about(step));
   }
+  for (const StoredRows::Write& write : request_.stored) take_row(write);
+  if (request_.facts.writes == Answer::kYes && (request_.writes == Answer::kMaybe || request_.is_all_stored))
+    request_.writes = Answer::kYes;
 
   // Whether a swap has succeeded or failed, the same swap would fail now.
   if (!swap || request_.doubt != nullptr) return;
@@ -62,15 +71,16 @@ void PartialStore::put(const Step& step, const char* doubt) {
     if (doubt == nullptr) in_.proofs.contradict();
     return;
   }
-  Put write = read_put(step.body);
-  const base::BytesView value = std::exchange(write.value, {});
+  const Put write = read_put(step.body);
+  if (write.lease != 0 && doubt == nullptr) assume_lease(write.lease);
+  if (is_stored(write.key, false, doubt)) return;
+  if (!follows(write.key)) return record({.key = write.key}, step, doubt);
   State& state = state_of(write.key);
   State next{state.numbers.after(write, step.revision), state.value};
-  next.numbers.value.reset();
-  if (!write.ignore_value) next.value = LoggedValue{in_.log.position_of(value), value.size()};
+  if (!write.ignore_value) next.value = LoggedValue{in_.log.position_of(write.value), write.value.size()};
 
   Change change{.key = write.key, .existed = state.numbers.exists() == Answer::kYes, .executed = doubt == nullptr};
-  if (selector_ != nullptr && selector_->matches(write.key)) change.value = value_of(next);
+  if (report_ && in_.keys.matches(write.key)) change.value = value_of(next);
   if (next.numbers.lease.exact()) change.lease = next.numbers.lease.least;
   if (next.numbers.version.exact()) change.version = next.numbers.version.least;
   record(change, step, doubt);
@@ -85,24 +95,77 @@ void PartialStore::put(const Step& step, const char* doubt) {
     if (doubt != nullptr && request_.steps.size() > 1) clues.last_put = {};
   }
   if (doubt == nullptr && !write.ignore_lease) detach(write.key, state);
-  if (write.lease != 0) lease_of(write.lease).keys.emplace(write.key);
-  if (write.lease != 0 && doubt == nullptr) assume_lease(write.lease);
+  if (write.lease != 0) attach(write.key, write.lease);
   if (doubt != nullptr) {
-    if (state.numbers.exists() != Answer::kNo && !write.ignore_value) next.value = std::monostate();
+    if (state.numbers.exists() != Answer::kNo && !write.ignore_value && value_of(state) != write.value)
+      next.value = std::monostate();
     next.numbers = next.numbers.or_else(state.numbers);
   }
-  state = std::move(next);
+  set_state(write.key, state, next);
+}
+
+void PartialStore::set_state(base::BytesView key, State& state, const State& next) {
+  state = next;
+  if (!logged_) return;
+  const KeyKnowledge& numbers = next.numbers;
+  LoggedKeys::Slot& slot = logged_->put(key, static_cast<std::uint64_t>(numbers.lease.least));
+  slot.created = static_cast<std::uint32_t>(numbers.created.least);
+  slot.modified = static_cast<std::uint32_t>(numbers.modified.least);
+  slot.version = static_cast<std::uint32_t>(numbers.version.least);
+  const auto* const value = std::get_if<LoggedValue>(&next.value);
+  slot.value_position = value != nullptr ? value->position : 0;
+  slot.value_size = value != nullptr ? static_cast<std::uint32_t>(value->size) : 0;
+}
+
+// Whether the rows of the request's revision tell what it did to the key, so that the step need not.
+bool PartialStore::is_stored(base::BytesView key, bool deletion, const char* doubt) {
+  if (request_.is_all_stored) return true;
+  if (request_.stored.empty() || !in_.database->has_row(key, request_.revision.least, deletion)) return false;
+  if (deletion || doubt != nullptr) request_.sub_revision.reset();
+  if (request_.sub_revision) ++*request_.sub_revision;
+  return true;
+}
+
+void PartialStore::take_row(const StoredRows::Write& write) {
+  const base::Bytes& key = *write.key;
+  const StoredRows::Row& row = *write.row;
+  State& state = state_of(key);
+  detach(key, state);
+  state = state_in(&row);
+  Clues& clues = clues_of(key);
+  clues.last_put = clues.sole_deletion = {};
+  Change change{
+      .key = key, .deletion = row.version == 0, .version = row.version, .existed = row.version != 1, .executed = true};
+  if (request_.entry->kind == "lease_revoke")
+    change.lease = static_cast<std::int64_t>(number_field(request_.entry->body, 1));
+  if (!change.deletion) {
+    clues.puts.add_known(row.at.main);
+    change.lease = row.lease;
+    if (row.lease != 0) assume_lease(static_cast<std::uint64_t>(row.lease));
+    if (row.lease != 0) attach(key, static_cast<std::uint64_t>(row.lease));
+    if (report_ && in_.keys.matches(key)) change.value = value_of(state);
+  }
+  request_.sub_revision = row.at.sub;
+  record(change, {.body = {}, .revision = request_.revision}, nullptr);
 }
 
 void PartialStore::delete_range(const Step& step, const char* doubt) {
   constexpr std::size_t kMaxClearedRanges = 64;
+  if (request_.is_all_stored) return;
   const Range range = read_range(step.body, true);
   const bool has_unknown_keys = !range.end.empty() && range.includes(range.key) && !knows_all_in(range.key, range.end);
+  const auto first_position = request_.sub_revision;
   if (has_unknown_keys && !step.revision.empty()) {
     record({.key = range.key, .range_end = range.end, .deletion = true, .executed = doubt == nullptr}, step,
            "the range may also have had keys from before the WAL begins");
   }
-  for (const base::Bytes& key : keys_in(range.key, range.end)) erase(key, step, doubt);
+  each_key_in(range.key, range.end, [&](const base::Bytes& key) {
+    // No unknown key comes before the beginning of the range.
+    if (has_unknown_keys && key == range.key) request_.sub_revision = first_position;
+    erase(key, step, doubt);
+    if (has_unknown_keys) request_.sub_revision.reset();
+    return true;
+  });
   if (has_unknown_keys && doubt == nullptr && cleared_.size() < kMaxClearedRanges)
     cleared_.emplace_back(range.key, range.end);
 }
@@ -115,28 +178,35 @@ void PartialStore::revoke(const Step& step, const char* doubt) {
     request_.writes = Answer::kMaybe;
     request_.sub_revision.reset();
   }
-  for (const base::Bytes& key : std::vector<base::Bytes>(lease.keys.begin(), lease.keys.end())) {
+  for (const base::Bytes& key : keys_of(id)) {
     const Between attached = state_of(key).numbers.lease;
     if (attached.holds(static_cast<std::int64_t>(id)))
       erase(key, step, attached.exact() ? doubt : "the key may not have had this lease");
   }
   lease.exists = std::min(lease.exists, doubt == nullptr ? Answer::kNo : Answer::kMaybe);
   if (doubt == nullptr) lease.keys.clear();
-  if (exact_) leases_.erase(id);
+  if (!exact_) return;
+  leases_.erase(id);
+  lease_writers_.erase(id);
+  if (logged_) logged_->forget_lease(id);
 }
 
 void PartialStore::erase(base::BytesView key, const Step& step, const char* doubt) {
+  if (is_stored(key, true, doubt)) return;
   State& state = state_of(key);
   const bool is_only_write = request_.facts.writes == Answer::kYes && request_.steps.size() == 1 &&
                              step.what == kOpDelete && read_range(step.body, true).end.empty();
   const bool existed = state.numbers.exists() == Answer::kYes || is_only_write;
-  if (step.revision.empty()) {
+  Step matched = step;
+  matched.revision = match(key, nullptr, step.revision);
+  if (matched.revision.empty()) {
     if (doubt != nullptr) return;
     if (existed) in_.proofs.contradict();
   } else if (state.numbers.exists() != Answer::kNo) {
+    if (existed && doubt == nullptr && !exact_) in_.proofs.bound(index_, matched.revision);
     Change change{.key = key, .deletion = true, .existed = existed, .executed = doubt == nullptr};
     if (step.what == kOpRevoke) change.lease = static_cast<std::int64_t>(number_field(step.body, 1));
-    record(change, step, doubt != nullptr || existed ? doubt : "the key may not have existed");
+    record(change, matched, doubt != nullptr || existed ? doubt : "the key may not have existed");
   }
   if (!exact_) {
     Clues& clues = clues_of(key);
@@ -147,6 +217,7 @@ void PartialStore::erase(base::BytesView key, const Step& step, const char* doub
     state.numbers = state.numbers.or_else(KeyKnowledge::absent());
     return;
   }
+  if (logged_) return logged_->erase(key);
   detach(key, state);
   state = State{KeyKnowledge::absent()};
   if (knows_all_in(key, {})) keys_.erase(keys_.find(key));
@@ -154,22 +225,29 @@ void PartialStore::erase(base::BytesView key, const Step& step, const char* doub
 
 void PartialStore::detach(base::BytesView key, const State& state) {
   const Between& lease = state.numbers.lease;
-  if (lease.exact() && lease.least != 0) lease_of(static_cast<std::uint64_t>(lease.least)).keys.erase(base::Bytes(key));
+  if (!logged_ && lease.exact() && lease.least != 0)
+    lease_of(static_cast<std::uint64_t>(lease.least)).keys.erase(base::Bytes(key));
+}
+
+void PartialStore::attach(base::BytesView key, std::uint64_t lease) {
+  if (!logged_) lease_of(lease).keys.emplace(key);
+  if (const auto known = lease_writers_.find(lease); known != lease_writers_.end() && known->second != sender_)
+    lease_writers_.erase(known);
 }
 
 void PartialStore::record(Change change, const Step& step, const char* doubt) {
   request_.writes = std::max(request_.writes, doubt == nullptr ? Answer::kYes : Answer::kMaybe);
   if (doubt != nullptr) request_.sub_revision.reset();
   if (request_.sub_revision) change.sub_revision = (*request_.sub_revision)++;
-  if (selector_ == nullptr) return;
+  if (!report_) return;
   const Operation range{Operation::What::kDelete, change.key, change.range_end};
-  if (selector_->prefix ? !range.touches_prefix(selector_->key)
-                        : !range.range_end.empty() || range.key != selector_->key)
+  if (in_.keys.prefix ? !range.touches_prefix(in_.keys.key) : !range.range_end.empty() || range.key != in_.keys.key)
     return;
   change.min_revision = step.revision.least;
   change.max_revision = step.revision.most;
   if (doubt != nullptr) change.uncertain = doubt;
-  change.in_database = before_database() && step.revision.least > in_.database->witness().compacted();
+  change.in_database =
+      before_database() && in_.reaches_database && step.revision.least > in_.database->facts().compacted;
   report_(change);
 }
 

@@ -5,6 +5,16 @@
 
 namespace etcdpp::inspect::log {
 
+std::pair<std::uint64_t, std::uint64_t> Proofs::open_entries() const {
+  std::pair<std::uint64_t, std::uint64_t> open(1, 0);
+  for (std::size_t i = 1; i < facts_.size(); ++i) {
+    if (facts_[i - 1].after.exact() && facts_[i].after.exact()) continue;
+    if (open.second == 0) open.first = before_ + i;
+    open.second = before_ + i;
+  }
+  return open;
+}
+
 Between Proofs::bound(std::uint64_t index, Between after) {
   if (!covers(index)) return after;
   Between& known = facts_[index - before_].after;

@@ -1,9 +1,10 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 #include <vector>
 
-#include "log/history/key_knowledge.h"
+#include "key_knowledge.h"
 
 namespace etcdpp::inspect::log {
 
@@ -36,6 +37,9 @@ class Proofs {
   /// Every revision above this one was made by one of the entries.
   std::int64_t max_initial_revision() const { return facts_.front().after.most; }
   void bound_initial_revision(std::int64_t max) { bound(before_, {1, max}); }
+
+  /// The first and the last entry before or after which the revision is not exact. Without one, the range is empty.
+  std::pair<std::uint64_t, std::uint64_t> open_entries() const;
 
   /// Narrows the revision after an entry, and returns the result.
   Between bound(std::uint64_t index, Between after);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <vector>
 
@@ -16,6 +17,8 @@ class PutCandidates {
 
   /// `expected` is the mod revision that the put requires, or 0.
   void add(OperationId put, Between revision, std::int64_t expected);
+  /// A put that is no candidate has made this revision.
+  void add_known(std::int64_t revision) { older_ = std::max(older_, revision); }
   /// Takes a mod revision that the key has had. Returns the entry that is now proved to have made it, or 0.
   std::uint64_t observe(std::int64_t revision, Proofs& proofs);
   /// The highest observed revision, and how often it has risen.

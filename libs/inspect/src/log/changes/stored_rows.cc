@@ -1,9 +1,6 @@
 #include "stored_rows.h"
 
 #include <algorithm>
-#include <span>
-
-#include <etcdpp/inspect/log/errc.h>
 
 #include "swap.h"
 
@@ -12,6 +9,8 @@ namespace etcdpp::inspect::log {
 namespace {
 
 constexpr std::size_t kMaxMatchedRows = 256;
+/// For so many rows that fit a write, the other rows of their revisions are read as well.
+constexpr std::size_t kMaxExaminedRevisions = 16;
 
 std::int64_t revision_of_row(const StoredRows::Row& row) {
   return row.at.main;
@@ -24,46 +23,74 @@ const StoredRows::Row* StoredRows::Key::at(std::int64_t revision) const {
   return next == rows.begin() ? nullptr : &next[-1];
 }
 
-base::Result<std::unique_ptr<StoredRows>> StoredRows::read(std::unique_ptr<Witness> witness) {
-  auto stored = std::make_unique<StoredRows>();
-  database::Source& source = witness->source();
-  stored->witness_ = std::move(witness);
-  ETCDPP_TRY(source.scan(database::Bucket::kKey, [&](const database::Row& row) -> base::Result<> {
-    const auto at = mvcc::decode_row_key(row.key);
-    const auto kv = mvcc::decode_key_value(row.value);
-    if (!row.intact || !at || !kv) return base::Error(Errc::kNoWitness, source.path() + " has a corrupt row");
+base::Result<std::unique_ptr<StoredRows>> StoredRows::read(Witness& witness, KeyFocus& focus) {
+  ETCDPP_TRY(witness.read_revision([&](const mvcc::RowKey&, const mvcc::KeyValue& kv) {
+    focus.note_put(kv.key, static_cast<std::uint64_t>(kv.lease));
+  }));
+  auto stored = std::make_unique<StoredRows>(witness);
+  ETCDPP_TRY(witness.scan({}, [&](const mvcc::RowKey& at, const mvcc::KeyValue& kv) {
     // A revision bump writes a row without a key.
-    if (kv->key.empty()) return {};
-    stored->keys_[base::Bytes(kv->key)].rows.push_back({.at = at->revision,
-                                                        .version = at->tombstone ? 0 : kv->version,
-                                                        .created = kv->create_revision,
-                                                        .lease = kv->lease,
-                                                        .value_hash = std::hash<base::BytesView>()(kv->value),
-                                                        .uid = uid_hash(kv->value)});
-    return {};
+    if (kv.key.empty() || !focus.has(kv.key)) return;
+    stored->keys_[base::Bytes(kv.key)].rows.push_back({.at = at.revision,
+                                                       .version = at.tombstone ? 0 : kv.version,
+                                                       .created = kv.create_revision,
+                                                       .lease = kv.lease,
+                                                       .value_hash = std::hash<base::BytesView>()(kv.value),
+                                                       .uid = uid_hash(kv.value)});
   }));
-  ETCDPP_TRY(source.scan(database::Bucket::kLease, [&](const database::Row& row) -> base::Result<> {
-    if (row.key.size() == 8) stored->leases_.insert(base::get_be64(row.key.data()));
-    return {};
-  }));
-  ETCDPP_TRY(source.scan(database::Bucket::kAlarm, [&](const database::Row& row) -> base::Result<> {
-    stored->alarms_.emplace(number_field(row.key, 1), number_field(row.key, 2));
-    return {};
-  }));
+  for (const auto& [name, key] : stored->keys_) {
+    for (const Row& row : key.rows) {
+      stored->by_revision_.push_back({&name, &row});
+      if (row.lease == 0) continue;
+      auto& attached = stored->by_lease_[static_cast<std::uint64_t>(row.lease)];
+      if (attached.empty() || attached.back() != &name) attached.push_back(&name);
+    }
+  }
+  std::ranges::sort(stored->by_revision_, {},
+                    [](const Write& write) { return std::pair(write.row->at.main, write.row->at.sub); });
   return stored;
 }
 
 base::Result<base::Bytes> StoredRows::value_at(mvcc::Revision revision) const {
   base::Result<base::Bytes> value = database::overtaken(facts().path + " has changed while it was read");
-  ETCDPP_TRY(witness_->source().find_rows(std::span(&revision, 1), [&](const database::Row& row) -> base::Result<> {
+  ETCDPP_TRY(witness_.source().find_rows(std::span(&revision, 1), [&](const database::Row& row) -> base::Result<> {
     if (const auto kv = mvcc::decode_key_value(row.value); kv && row.intact) value = base::Bytes(kv->value);
     return {};
   }));
   return value;
 }
 
-Between StoredRows::match(base::BytesView key, const Put* put, Between revision, OperationId operation) {
-  const std::int64_t compacted = witness_->compacted();
+std::span<const StoredRows::Write> StoredRows::writes_at(std::int64_t revision) const {
+  return std::ranges::equal_range(by_revision_, revision, {}, [](const Write& write) { return write.row->at.main; });
+}
+
+bool StoredRows::has_row(base::BytesView key, std::int64_t revision, bool tombstone) const {
+  const auto found = keys_.find(key);
+  return found != keys_.end() &&
+         std::ranges::any_of(std::ranges::equal_range(found->second.rows, revision, {}, revision_of_row),
+                             [tombstone](const Row& row) { return (row.version == 0) == tombstone; });
+}
+
+std::span<const base::Bytes* const> StoredRows::keys_of(std::uint64_t lease) const {
+  const auto found = by_lease_.find(lease);
+  if (found == by_lease_.end()) return {};
+  return found->second;
+}
+
+std::optional<const StoredRows::Row*> StoredRows::row_during(base::BytesView key, Between range) const {
+  if (range.empty() || range.most > facts().revision) return std::nullopt;
+  const auto found = keys_.find(key);
+  const auto at = [&](std::int64_t revision) { return found == keys_.end() ? nullptr : found->second.at(revision); };
+  // A compaction keeps the newest row of a key.
+  const Row* const row = at(range.least);
+  if (row != at(std::max(range.most, facts().compacted))) return std::nullopt;
+  if (row == nullptr && range.least < facts().compacted) return std::nullopt;
+  return row;
+}
+
+base::Result<Between> StoredRows::match(const EntryView& entry, base::BytesView key, const Put* put, Between revision,
+                                        OperationId writer) {
+  const std::int64_t compacted = facts().compacted;
   const auto found = keys_.find(key);
   if (found == keys_.end() || revision.empty()) return revision.within({0, compacted});
   Key& stored = found->second;
@@ -73,19 +100,25 @@ Between StoredRows::match(base::BytesView key, const Put* put, Between revision,
   const std::span<Row> rows(std::ranges::lower_bound(stored.rows, revision.least, {}, revision_of_row),
                             std::ranges::upper_bound(stored.rows, revision.most, {}, revision_of_row));
   if (rows.size() > kMaxMatchedRows) {
-    stored.unmatched_until = std::max(stored.unmatched_until, revision.most);
+    if (writer.index != 0) stored.unmatched_until = std::max(stored.unmatched_until, revision.most);
     return revision;
   }
   const std::uint64_t hash = put != nullptr && !rows.empty() ? std::hash<base::BytesView>()(put->value) : 0;
+  std::size_t examined = 0;
   for (Row& row : rows) {
     if ((row.version == 0) != (put == nullptr)) continue;
     if (put != nullptr && !put->ignore_value && row.value_hash != hash) continue;
     if (put != nullptr && !put->ignore_lease && row.lease != static_cast<std::int64_t>(put->lease)) continue;
+    if (!revision.exact() && ++examined <= kMaxExaminedRevisions) {
+      ETCDPP_ASSIGN(const bool fits, witness_.may_have_made(entry, row.at.main));
+      if (!fits) continue;
+    }
     const Between exact = Between::exactly(row.at.main);
     possible = possible.empty() ? exact : possible.or_else(exact);
-    if (row.writers++ == 0) row.first_writer = operation.index;
-    row.last_writer = operation.index;
-    row.offset = operation.offset;
+    if (writer.index == 0) continue;
+    if (row.writers++ == 0) row.first_writer = writer.index;
+    row.last_writer = writer.index;
+    row.offset = writer.offset;
   }
   return possible;
 }

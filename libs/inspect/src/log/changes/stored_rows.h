@@ -4,16 +4,19 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
+#include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
-#include "log/history/witness.h"
+#include "key_focus.h"
 #include "proofs.h"
+#include "witness.h"
 
 namespace etcdpp::inspect::log {
 
-/// An index of a database's rows by key, without their values. It tells which writes can have happened. One owner.
+/// An index of a database's rows, for the keys in focus, without their values. It tells which writes can have
+/// happened. One owner.
 class StoredRows {
  public:
   struct Row {
@@ -38,30 +41,45 @@ class StoredRows {
     /// The newest row at or before a revision, or null.
     const Row* at(std::int64_t revision) const;
   };
-  /// Pairs of member ID and alarm type.
-  using Alarms = std::set<std::pair<std::uint64_t, std::uint64_t>>;
+  struct Write {
+    const base::Bytes* key = nullptr;
+    const Row* row = nullptr;
+  };
 
-  static base::Result<std::unique_ptr<StoredRows>> read(std::unique_ptr<Witness> witness);
+  /// Adds to the focus the keys that the database attaches to its leases. `witness` must outlive the result.
+  static base::Result<std::unique_ptr<StoredRows>> read(Witness& witness, KeyFocus& focus);
 
-  Witness& witness() const { return *witness_; }
-  const Witness::Facts& facts() const { return witness_->facts(); }
+  explicit StoredRows(Witness& witness) : witness_(witness) {}
+
+  Witness& witness() const { return witness_; }
+  const Witness::Facts& facts() const { return witness_.facts(); }
   const std::map<base::Bytes, Key, std::less<>>& keys() const { return keys_; }
-  const std::set<std::uint64_t>& leases() const { return leases_; }
-  const Alarms& alarms() const { return alarms_; }
   base::Result<base::Bytes> value_at(mvcc::Revision revision) const;
 
-  /// Narrows the revision of a write to those with a fitting row, and those whose row a compaction may have removed.
-  /// The result is empty if the write cannot have happened. `put` is null for the deletion of an existing key.
-  Between match(base::BytesView key, const Put* put, Between revision, OperationId operation);
-  /// Ends a pass in which match() has seen every put that may have happened. A row that is newer than the first entry
-  /// must come from one of them.
+  /// The rows that are left of a revision, in order.
+  std::span<const Write> writes_at(std::int64_t revision) const;
+  /// Whether they include a put of the key, or its tombstone.
+  bool has_row(base::BytesView key, std::int64_t revision, bool tombstone) const;
+  /// The keys that have this lease in any row.
+  std::span<const base::Bytes* const> keys_of(std::uint64_t lease) const;
+  /// The row that a key had at all revisions of the range, or null if it never had one. The result is empty if the key
+  /// has changed within the range, or if a compaction may hide that.
+  std::optional<const Row*> row_during(base::BytesView key, Between range) const;
+
+  /// Narrows the revision of a write of this entry to those with a fitting row, and those whose row a compaction may
+  /// have removed. The result is empty if the write cannot have happened. `put` is null for a deletion. If `writer`
+  /// is set, it is noted for conclude().
+  base::Result<Between> match(const EntryView& entry, base::BytesView key, const Put* put, Between revision,
+                              OperationId writer);
+  /// Ends a pass up to the end of the database, in which match() has noted every put that may have happened. A row that
+  /// is newer than the first entry must come from one of them.
   void conclude(Proofs& proofs);
 
  private:
-  std::unique_ptr<Witness> witness_;
+  Witness& witness_;
   std::map<base::Bytes, Key, std::less<>> keys_;
-  std::set<std::uint64_t> leases_;
-  Alarms alarms_;
+  std::vector<Write> by_revision_;
+  std::map<std::uint64_t, std::vector<const base::Bytes*>> by_lease_;
 };
 
 }  // namespace etcdpp::inspect::log

@@ -2,6 +2,26 @@
 
 namespace etcdpp::inspect::log {
 
+namespace {
+
+void visit_puts(std::uint32_t what, base::BytesView body, int depth, const std::function<void(const Put&)>& visit) {
+  if (what == kOpPut) visit(read_put(body));
+  if (what != kOpTxn || depth > kMaxNesting) return;
+  for (const bool success : {true, false}) {
+    each_operation(body, success, [&](std::uint32_t inner, base::BytesView bytes) {
+      visit_puts(inner, bytes, depth + 1, visit);
+      return true;
+    });
+  }
+}
+
+}  // namespace
+
+void each_put(const EntryView& entry, const std::function<void(const Put&)>& visit) {
+  if (entry.kind == "put" || entry.kind == "txn")
+    visit_puts(entry.kind == "put" ? kOpPut : kOpTxn, entry.body, 0, visit);
+}
+
 std::uint64_t number_field(base::BytesView body, std::uint32_t number) {
   std::uint64_t found = 0;
   proto::WireReader reader(body);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/proto/wire.h>
@@ -63,6 +64,9 @@ Compare read_compare(base::BytesView bytes);
 
 /// The last varint with this field number, or 0.
 std::uint64_t number_field(base::BytesView body, std::uint32_t number);
+
+/// Calls `visit` with each put of a request, in any branch and at any depth.
+void each_put(const EntryView& entry, const std::function<void(const Put&)>& visit);
 
 /// Calls `visit` with each comparison of a transaction, until it returns false. The result is false in that case.
 template <typename Visit>

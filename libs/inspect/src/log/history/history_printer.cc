@@ -14,6 +14,18 @@ namespace {
 constexpr std::size_t kValueLimit = 64;
 }  // namespace
 
+KeyWrite KeyWrite::of(const Change& change) {
+  KeyWrite write{.deletion = change.deletion,
+                 .lease = static_cast<std::uint64_t>(change.lease.value_or(0)),
+                 .revision = change.sub_revision ? change.revision() : 0,
+                 .sub = change.sub_revision.value_or(0),
+                 .version = change.version,
+                 .uncertain = std::string(change.uncertain),
+                 .time = change.time};
+  if (change.value) write.value.emplace(*change.value);
+  return write;
+}
+
 void HistoryPrinter::row(const EntryView& entry, bool committed, const KeyWrite& write) {
   ++rows_;
   if (!write.uncertain.empty()) ++uncertain_;

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include <etcdpp/inspect/log/changes.h>
 #include <etcdpp/kubernetes/changes.h>
 
 #include "log/entries/entry_view.h"
@@ -28,6 +29,8 @@ struct KeyWrite {
   /// The reason why it is not known whether this write happened.
   std::string uncertain = {};
   std::optional<TimeBounds> time = {};
+
+  static KeyWrite of(const Change& change);
 };
 
 /// What the last lines of a history say.

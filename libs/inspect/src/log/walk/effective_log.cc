@@ -68,7 +68,8 @@ void EffectiveLog::add_entry(const LogWalker& walker) {
                         .file = walker.file(),
                         .begin = frame.offset,
                         .end = end,
-                        .position = position});
+                        .position = position,
+                        .begins_unchecked = frame.verdict == FrameVerdict::kUnchecked});
   may_extend_ = true;
   after_damage_ = false;
 }

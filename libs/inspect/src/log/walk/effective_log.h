@@ -31,6 +31,8 @@ class EffectiveLog {
     std::uint64_t end = 0;
     /// The position of the first byte, for bytes_at().
     std::uint64_t position = 0;
+    /// The checksum of the first entry continues one that is lost.
+    bool begins_unchecked = false;
   };
   struct Entry {
     EntryView view;

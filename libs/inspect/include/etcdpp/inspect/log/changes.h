@@ -101,17 +101,21 @@ struct ChangeSummary {
   /// The revision after the last entry, if it is known.
   std::optional<std::int64_t> revision{};
   Ending ending = Ending::kIntact;
+  /// The index of the last entry that was read, or that is known to be missing.
+  std::uint64_t last_index = 0;
 };
 
 /// Finds the changes that the requests in a WAL made. `etcdppctl history`, `undelete` and `ui` use it, and `waldump`
-/// does for archives.
+/// gets the same answers.
 ///
 /// From the first entry or from a base snapshot on, every outcome is exact. If the beginning of the WAL is purged, the
 /// outcomes are deduced (docs/operations/history.md), and a change without proof is uncertain. That reads the WAL
 /// several times.
 ///
-/// Memory: a few hundred bytes for each key, 80 for each row of the database, and 40 for each entry of a purged WAL.
-/// Values stay in the files. Threads: one. Errors: those of reading the files; corruption is reported in the summary.
+/// Memory: about 50 bytes for each key if the WAL begins with the first entry. Otherwise up to a kilobyte for each key
+/// that is selected, or that a request compares or deletes, 80 bytes for each row of these keys in the database, and 40
+/// for each entry. Values stay in the files. Threads: one. Errors: those of reading the files; corruption is reported
+/// in the summary.
 base::Result<ChangeSummary> read_changes(base::Env& env, const WalSource& source, const KeySelector& keys,
                                          const DumpHooks& hooks, const ChangeVisitor& visitor);
 

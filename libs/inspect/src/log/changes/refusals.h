@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "auth_periods.h"
 #include "witness.h"
 
 namespace etcdpp::inspect::log {
@@ -15,25 +16,25 @@ namespace etcdpp::inspect::log {
 /// a trace of them. One owner.
 class Refusals {
  public:
-  /// Takes every entry of the log, in order, before the first question.
+  /// Takes every entry of the log, in order.
   void note(const EntryView& entry);
+  /// Call it between note() and doubt(). `database` may be null, and must live until the next call.
+  void conclude(const Witness::Facts* database);
 
-  /// Why the request may have been refused, or null. `database` may be null.
-  const char* doubt(const EntryView& entry, const Witness::Facts* database) const;
+  /// Why the request may have been refused, or null.
+  const char* doubt(const EntryView& entry) const;
 
  private:
-  bool may_have_alarm(std::uint64_t index, const Witness::Facts* database) const;
+  bool may_have_alarm(std::uint64_t index) const;
 
+  const Witness::Facts* database_ = nullptr;
   /// The alarms that the log turns on and not off, as member and type.
   std::set<std::pair<std::uint64_t, std::uint64_t>> alarms_;
   /// The indices at which the first of them is turned on and the last is turned off, in turn.
   std::vector<std::uint64_t> alarm_turns_;
   /// The last entry that turns off an alarm from before the log.
   std::uint64_t old_alarm_until_ = 0;
-  /// The log shows authentication, and does not turn it off afterwards.
-  bool auth_on_ = false;
-  std::uint64_t last_auth_disable_ = 0;
-  std::uint64_t last_auth_change_ = 0;
+  AuthPeriods auth_;
 };
 
 }  // namespace etcdpp::inspect::log

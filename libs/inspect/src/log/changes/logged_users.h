@@ -11,8 +11,8 @@
 
 namespace etcdpp::inspect::log {
 
-/// The users and roles that result from a log, beginning with its first entry. The verdicts are those of the library
-/// `auth`, and so those of every member. One owner.
+/// The users and roles that result from a log, after its first entry or a database. The verdicts are those of the
+/// library `auth`, and so those of every member. One owner.
 class LoggedUsers {
  public:
   LoggedUsers() = default;

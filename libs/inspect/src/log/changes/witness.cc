@@ -27,8 +27,8 @@ base::Error unusable(std::string why) {
   return {Errc::kNoWitness, std::move(why)};
 }
 
-template <typename Visit>
-base::Result<> each_intact_row(database::Source& source, Bucket bucket, const Visit& visit) {
+template <typename VisitRow>
+base::Result<> each_intact_row(database::Source& source, Bucket bucket, const VisitRow& visit) {
   return source.scan(bucket, [&](const database::Row& row) -> base::Result<> {
     if (!row.intact) return unusable(source.path() + " has a damaged row");
     visit(row.key, row.value);
@@ -102,26 +102,22 @@ class Witness::Match {
 };
 
 base::Result<std::unique_ptr<Witness>> Witness::open(base::Env& env, const LogFiles& files, const LogCheck& check,
-                                                     const EffectiveLog& log, base::BytesView key,
-                                                     const LeaseKnowledge& leases) {
+                                                     const EffectiveLog& log) {
   const auto path = database_beside(env, files);
   if (!path) return unusable("there is none beside the log");
   ETCDPP_ASSIGN(auto source, database::open_source(env, *path));
-  std::unique_ptr<Witness> witness(new Witness(std::move(source), key));
+  std::unique_ptr<Witness> witness(new Witness(std::move(source)));
   witness->facts_.path = *path;
-  for (const auto& lease : leases) witness->leases_.emplace(lease.first, false);
   ETCDPP_TRY(witness->read_state());
   ETCDPP_TRY(witness->check_owner(check, log));
-  ETCDPP_TRY(witness->read_key());
   return witness;
 }
 
 base::Result<std::unique_ptr<Witness>> Witness::open_base_snapshot(base::Env& env, const std::string& path) {
   ETCDPP_ASSIGN(auto source, database::open_source(env, path));
-  std::unique_ptr<Witness> witness(new Witness(std::move(source), {}));
+  std::unique_ptr<Witness> witness(new Witness(std::move(source)));
   witness->facts_.path = path;
   ETCDPP_TRY(witness->read_state());
-  ETCDPP_TRY(witness->read_key());
   return witness;
 }
 
@@ -129,15 +125,16 @@ base::Result<> Witness::read_state() {
   ETCDPP_TRY(each_intact_row(*source_, Bucket::kMeta, [&](base::BytesView key, base::BytesView value) {
     if (value.size() == 8 && key == backend::meta_key::kConsistentIndex)
       facts_.applied_index = base::get_be64(value.data());
-    if (value.size() == 8 && key == backend::meta_key::kTerm) applied_term_ = base::get_be64(value.data());
+    if (value.size() == 8 && key == backend::meta_key::kTerm) facts_.applied_term = base::get_be64(value.data());
     if (key != mvcc::kScheduledCompactRevKey && key != mvcc::kFinishedCompactRevKey) return;
-    if (const auto mark = mvcc::decode_row_key(value)) compacted_ = std::max(compacted_, mark->revision.main);
+    if (const auto mark = mvcc::decode_row_key(value))
+      facts_.compacted = std::max(facts_.compacted, mark->revision.main);
   }));
-  ETCDPP_TRY(
-      each_intact_row(*source_, Bucket::kAlarm, [&](base::BytesView, base::BytesView) { facts_.has_alarm = true; }));
+  ETCDPP_TRY(each_intact_row(*source_, Bucket::kAlarm, [&](base::BytesView key, base::BytesView) {
+    facts_.alarms.emplace(number_field(key, 1), number_field(key, 2));
+  }));
   ETCDPP_TRY(each_intact_row(*source_, Bucket::kLease, [&](base::BytesView key, base::BytesView) {
-    const auto lease = key.size() == 8 ? leases_.find(base::get_be64(key.data())) : leases_.end();
-    if (lease != leases_.end()) lease->second = true;
+    if (key.size() == 8) facts_.leases.insert(base::get_be64(key.data()));
   }));
   auth::StateLoader loader;
   const auto load = [&](Bucket bucket, auth::Table table) {
@@ -169,12 +166,11 @@ base::Result<> Witness::check_owner(const LogCheck& check, const EffectiveLog& l
   if (log.stretches().empty() || facts_.applied_index == 0 || facts_.applied_index + 1 < log.stretches().front().first)
     return unusable(facts_.path + " has applied none of the entries of the log");
   const std::uint64_t term = log.term_at(facts_.applied_index);
-  if (term != 0 && applied_term_ != 0 && term != applied_term_)
+  if (term != 0 && facts_.applied_term != 0 && term != facts_.applied_term)
     return unusable(fmt::format("{} has applied another entry {} than the log has", facts_.path, facts_.applied_index));
   return {};
 }
 
-template <typename Visit>
 base::Result<> Witness::scan(Between range, const Visit& visit) {
   const mvcc::RowKeyBytes first({range.least, 0}, false);
   return source_->scan_rows_from(first, [&](const database::Row& row) -> base::Result<> {
@@ -188,23 +184,18 @@ base::Result<> Witness::scan(Between range, const Visit& visit) {
   });
 }
 
-base::Result<> Witness::read_key() {
-  facts_.revision = std::max<std::int64_t>(compacted_, 1);
+base::Result<> Witness::read_revision(const Visit& visit) {
+  facts_.revision = std::max<std::int64_t>(facts_.compacted, 1);
   // Every revision after the compaction has rows. If one has none, rows are lost, and their absence proves nothing.
   bool whole = true;
   ETCDPP_TRY(scan({}, [&](const mvcc::RowKey& at, const mvcc::KeyValue& kv) {
     const std::int64_t revision = at.revision.main;
     whole = whole && revision - 1 <= facts_.revision;
     facts_.revision = std::max(facts_.revision, revision);
-    if (kv.key == key_ && (key_revisions_.empty() || key_revisions_.back() < revision))
-      key_revisions_.push_back(revision);
+    visit(at, kv);
   }));
   if (!whole || facts_.revision > mvcc::kLastRevision)
     return unusable(facts_.path + " lacks the rows of some revisions");
-  // A compaction keeps the newest row of a key.
-  const std::span<const std::int64_t> kept = revisions_of_key({0, compacted_});
-  known_from_ = kept.empty() ? compacted_ : kept.back();
-  complete_from_ = kept.empty() ? compacted_ + 1 : kept.back();
   return {};
 }
 
@@ -233,7 +224,7 @@ base::Result<const Witness::Shape*> Witness::shape_of(std::int64_t revision) {
 base::Result<bool> Witness::may_have_made(const EntryView& entry, std::int64_t revision) {
   if (revision < 2 || revision > facts_.revision || entry.request == nullptr) return false;
   ETCDPP_ASSIGN(const Shape* shape, shape_of(revision));
-  Match match(*shape, revision > compacted_);
+  Match match(*shape, revision > facts_.compacted);
   switch (entry.request->number) {
     case kRequestPut:
       return match.fits(kOpPut, entry.body);
@@ -249,7 +240,7 @@ base::Result<bool> Witness::may_have_made(const EntryView& entry, std::int64_t r
 }
 
 base::Result<bool> Witness::succeeds(base::BytesView key, std::int64_t before, std::int64_t revision) {
-  if (before < 2 || before >= revision || revision <= compacted_) return false;
+  if (before < 2 || before >= revision || revision <= facts_.compacted) return false;
   const auto version_at = [&](std::int64_t at) -> base::Result<std::int64_t> {
     ETCDPP_ASSIGN(const Shape* shape, shape_of(at));
     const auto row = std::ranges::find(shape->puts, print_of(key), &PutPrint::key);
@@ -258,42 +249,6 @@ base::Result<bool> Witness::succeeds(base::BytesView key, std::int64_t before, s
   ETCDPP_ASSIGN(const std::int64_t older, version_at(before));
   ETCDPP_ASSIGN(const std::int64_t newer, version_at(revision));
   return older > 0 && newer > 0 && newer - 1 == older;
-}
-
-std::span<const std::int64_t> Witness::revisions_of_key(Between range) const {
-  if (range.empty()) return {};
-  return {std::ranges::lower_bound(key_revisions_, range.least), std::ranges::upper_bound(key_revisions_, range.most)};
-}
-
-base::Result<std::vector<KeyWrite>> Witness::writes_at(std::int64_t revision) {
-  std::vector<KeyWrite> writes;
-  state_revision_ = 0;
-  ETCDPP_TRY(scan(Between::exactly(revision), [&](const mvcc::RowKey& at, const mvcc::KeyValue& kv) {
-    if (kv.key != key_) return;
-    KeyWrite write{.deletion = at.tombstone, .revision = revision, .sub = at.revision.sub};
-    state_ = KeyKnowledge::absent();
-    if (!at.tombstone) {
-      write.value = base::Bytes(kv.value);
-      write.lease = static_cast<std::uint64_t>(kv.lease);
-      write.version = kv.version;
-      state_ = {Between::exactly(kv.create_revision), Between::exactly(revision), Between::exactly(kv.version),
-                Between::exactly(kv.lease), write.value};
-    }
-    writes.push_back(std::move(write));
-  }));
-  if (writes.empty()) return unusable(facts_.path + " has changed while it was read");
-  state_revision_ = revision;
-  return writes;
-}
-
-base::Result<std::optional<KeyKnowledge>> Witness::key_during(Between range) {
-  if (range.least < known_from_ || range.most > facts_.revision ||
-      !revisions_of_key({range.least + 1, range.most}).empty())
-    return std::optional<KeyKnowledge>();
-  const std::span<const std::int64_t> earlier = revisions_of_key({0, range.least});
-  if (earlier.empty()) return std::optional(KeyKnowledge::absent());
-  if (earlier.back() != state_revision_) ETCDPP_TRY(writes_at(earlier.back()));
-  return std::optional(state_);
 }
 
 }  // namespace etcdpp::inspect::log

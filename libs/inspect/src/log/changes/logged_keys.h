@@ -10,7 +10,8 @@
 
 namespace etcdpp::inspect::log {
 
-/// An ordered table of keys that takes 48 bytes for each, because keys and values stay in the log.
+/// An ordered table of keys that takes 48 bytes for each, because keys and values stay in the log. PartialStore uses it
+/// for a log that begins with the cluster's first entry.
 ///
 /// Slots are sorted in leaves. Finding a key reads it from the log once; adding one reads a few of its neighbours.
 /// Every change invalidates pointers to slots. Errors of reading are in EffectiveLog::status(). One owner.
@@ -33,27 +34,37 @@ class LoggedKeys {
   explicit LoggedKeys(EffectiveLog& log) : log_(log) { leaves_[""]; }
 
   Slot* find(base::BytesView key);
-  /// Adds a key that is not in the table. `key` is a part of a loaded entry.
-  Slot& add(base::BytesView key);
-  /// Visits the keys of a range in order, until `visit` returns false. `end` has the same meaning as in requests.
-  void each(base::BytesView key, base::BytesView end, const std::function<bool(const Slot&)>& visit);
-  void erase(base::BytesView key, base::BytesView end);
+  /// Finds or adds a key, and gives it a lease or none. `key` is a part of a loaded entry.
+  Slot& put(base::BytesView key, std::uint64_t lease);
+  void erase(base::BytesView key);
+
+  /// The first `max` keys of a range, in order. `end` has the same meaning as in requests.
+  std::vector<base::Bytes> keys_in(base::BytesView key, base::BytesView end, std::size_t max);
+  /// The keys of a lease, in order.
+  std::vector<base::Bytes> keys_of(std::uint64_t lease);
+  void forget_lease(std::uint64_t lease) { attached_.erase(lease); }
 
  private:
   using Leaf = std::vector<Slot>;
   using Leaves = std::map<std::string, Leaf, std::less<>>;
+  struct Place {
+    std::uint64_t position = 0;
+    std::size_t size = 0;
+    auto operator<=>(const Place&) const = default;
+  };
 
   Leaves::iterator leaf_of(base::BytesView key) { return std::prev(leaves_.upper_bound(key)); }
   base::BytesView key_of(const Slot& slot) { return log_.bytes_at(slot.key_position, slot.key_size); }
   Leaf::iterator lower_bound(Leaf& leaf, base::BytesView key);
   void split(Leaf& leaf);
-  /// Calls `visit` with the part of each leaf that is in the range, until it returns false.
-  template <typename Visit>
-  void each_part(base::BytesView key, base::BytesView end, const Visit& visit);
+  Slot& add(base::BytesView key);
+  void drop_detached(std::uint64_t lease, std::vector<Place>& places);
 
   EffectiveLog& log_;
   /// Each leaf has the keys from its name up to the name of the next leaf.
   Leaves leaves_;
+  /// The keys that each lease has had. Those that it has lost are dropped when its list is full.
+  std::map<std::uint64_t, std::vector<Place>> attached_;
 };
 
 }  // namespace etcdpp::inspect::log

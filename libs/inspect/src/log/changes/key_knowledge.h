@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <limits>
-#include <map>
 #include <optional>
-#include <vector>
 
 #include "log/entries/request_parts.h"
 
@@ -35,42 +33,16 @@ struct KeyKnowledge {
   Between modified;
   Between version;
   Between lease{std::numeric_limits<std::int64_t>::min(), Between::kLargest};
-  /// The value that the key has if it exists.
-  std::optional<base::Bytes> value;
 
   static KeyKnowledge absent();
   Answer exists() const { return version.most == 0 ? Answer::kNo : version.least > 0 ? Answer::kYes : Answer::kMaybe; }
-  Answer satisfies(const Compare& compare) const;
+  bool exact() const { return created.exact() && modified.exact() && version.exact() && lease.exact(); }
+  /// `value` is the value that the key has if it exists, or empty if that is unknown.
+  Answer satisfies(const Compare& compare, std::optional<base::BytesView> value) const;
   /// The knowledge after a put with this revision.
   KeyKnowledge after(const Put& put, Between revision) const;
   /// The knowledge if the key is either like this or like the other.
   KeyKnowledge or_else(const KeyKnowledge& other) const;
 };
-
-/// Whether leases exist, as far as that is known.
-using LeaseKnowledge = std::map<std::uint64_t, bool>;
-
-/// What a request does, as far as partial knowledge of the store tells.
-struct Outlook {
-  /// A put or deletion that includes the key.
-  struct Step {
-    /// It is empty for a deletion.
-    std::optional<Put> put;
-    /// The request surely comes to this step. A deletion still does nothing if the key is absent.
-    bool reached = false;
-    /// The number of writes of the request before this one, if it is known.
-    std::optional<std::int64_t> sub;
-  };
-
-  Answer makes_revision = Answer::kNo;
-  std::vector<Step> steps;
-  /// Why the request is surely refused, or why it may be. Both may be null.
-  const char* refused = nullptr;
-  const char* doubt = nullptr;
-};
-
-/// Follows a request through its comparisons. `doubt` is null, or says why the request may be refused as a whole.
-Outlook look_ahead(const EntryView& entry, base::BytesView key, const KeyKnowledge& known, const LeaseKnowledge& leases,
-                   const char* doubt);
 
 }  // namespace etcdpp::inspect::log

@@ -1,0 +1,212 @@
+#include "deduction.h"
+
+#include <algorithm>
+#include <deque>
+#include <ranges>
+#include <utility>
+#include <vector>
+
+namespace etcdpp::inspect::log {
+
+namespace {
+
+/// What is not proved after so many passes stays uncertain.
+constexpr int kMaxProofPasses = 10;
+// See bound_by_swaps().
+constexpr std::size_t kConvincingSwaps = 8;
+constexpr std::size_t kMaxSwaps = 64;
+
+using Stretch = EffectiveLog::Stretch;
+
+}  // namespace
+
+base::Result<> each_entry(EffectiveLog& log, const DumpHooks& hooks, std::uint64_t first, std::uint64_t last,
+                          const std::function<base::Result<>(const EntryView&, const Stretch&)>& visit,
+                          Direction direction) {
+  if (first > last) return {};
+  const auto& all = log.stretches();
+  const std::span<const Stretch> stretches(std::ranges::lower_bound(all, first, {}, &Stretch::last),
+                                           std::ranges::upper_bound(all, last, {}, &Stretch::first));
+  const auto nth = [direction](auto items, std::size_t n) -> const auto& {
+    return items[direction == Direction::kForward ? n : items.size() - 1 - n];
+  };
+  for (std::size_t s = 0; s < stretches.size(); ++s) {
+    const Stretch& stretch = nth(stretches, s);
+    if (hooks.progress) hooks.progress(stretch.position, all.back().position);
+    ETCDPP_ASSIGN(const auto entries, log.load(stretch));
+    for (std::size_t e = 0; e < entries.size(); ++e) {
+      const EntryView& entry = nth(entries, e).view;
+      if (entry.index >= first && entry.index <= last) ETCDPP_TRY(visit(entry, stretch));
+    }
+  }
+  return {};
+}
+
+Between RevisionAt::carried_to(std::uint64_t other) const {
+  if (other < index) {
+    const auto room = static_cast<std::uint64_t>(revision.least - 1);
+    return {revision.least - static_cast<std::int64_t>(std::min(index - other, room)), revision.most};
+  }
+  const auto room = static_cast<std::uint64_t>(Between::kLargest - revision.most);
+  return {revision.least, revision.most + static_cast<std::int64_t>(std::min(other - index, room))};
+}
+
+base::Result<bool> Deduction::prove(std::span<EntryRun> runs, RevisionAt before) {
+  if (reaches_database(runs.back())) ETCDPP_TRY(find_old_leases(runs.back()));
+  const auto is_contradicted = [runs] {
+    return std::ranges::any_of(runs, [](const EntryRun& run) { return run.proofs.contradicted(); });
+  };
+  for (const bool trusts_swaps : {true, false}) {
+    for (EntryRun& run : runs) {
+      run.trusts_swaps = trusts_swaps;
+      run.proofs = Proofs(run.first - 1, last_unknown(run));
+    }
+    bool learned = true;
+    for (int passes = 0; passes < kMaxProofPasses && learned && !is_contradicted(); ++passes) {
+      if (runs.back().has_database) ETCDPP_TRY(go_back(runs, passes == 0));
+      ETCDPP_TRY(go_forward(runs, before));
+      learned = false;
+      for (EntryRun& run : runs) learned = run.proofs.propagate() || learned;
+    }
+    if (!is_contradicted()) return true;
+  }
+  return false;
+}
+
+// An older lease is still in the database, or an entry revokes it. One that no entry grants must be older.
+base::Result<> Deduction::find_old_leases(const EntryRun& run) {
+  old_leases_.clear();
+  for (const std::uint64_t id : in_.database->facts().leases) old_leases_.emplace(id, Answer::kYes);
+  return each_entry(in_.log, in_.hooks, run.first, applied(), [this](const EntryView& entry, const Stretch&) {
+    if (entry.kind == "lease_revoke") old_leases_.try_emplace(number_field(entry.body, 1), Answer::kMaybe);
+    if (entry.kind == "lease_grant" && old_leases_.contains(number_field(entry.body, 2)))
+      old_leases_[number_field(entry.body, 2)] = Answer::kMaybe;
+    return base::Result<>();
+  });
+}
+
+base::Result<> Deduction::go_back(std::span<EntryRun> runs, bool first_time) {
+  RevisionAt later{applied(), Between::exactly(in_.database->facts().revision)};
+  for (EntryRun& run : runs | std::views::reverse) {
+    Proofs& proofs = run.proofs;
+    proofs.bound(last_unknown(run), later.carried_to(last_unknown(run)));
+    std::deque<FittingSwap> swaps;
+    const auto step = [&](const EntryView& entry, const Stretch&) -> base::Result<> {
+      ETCDPP_ASSIGN(const bool fits, step_back(entry, proofs));
+      if (!fits || !first_time || !run.trusts_swaps || entry.kind != "txn") return {};
+      each_compare(entry.body, [&](const Compare& compare) {
+        if (compare.target != Compare::kMod || compare.wanted != Compare::kEqual || compare.number <= 0) return true;
+        if (swaps.size() == kMaxSwaps) swaps.pop_back();
+        swaps.push_front({base::Bytes(compare.key), compare.number, proofs.of(entry.index).after.least});
+        return false;
+      });
+      return {};
+    };
+    const auto [first, last] = proofs.open_entries();
+    ETCDPP_TRY(each_entry(in_.log, in_.hooks, first, last, step, Direction::kBackward));
+    ETCDPP_TRY(bound_by_swaps(std::vector(swaps.begin(), swaps.end()), proofs));
+    later = {run.first - 1, proofs.of(run.first - 1).after};
+  }
+  return {};
+}
+
+// Returns whether the entry fits the lowest revision that the store can have after it.
+base::Result<bool> Deduction::step_back(const EntryView& entry, Proofs& proofs) {
+  if (proofs.contradicted()) return false;
+  Witness& witness = in_.database->witness();
+  const Proofs::Facts facts = proofs.of(entry.index);
+  Between before = facts.after;
+  bool fits_least = false;
+  if (facts.writes != Answer::kNo) {
+    ETCDPP_ASSIGN(fits_least, witness.may_have_made(entry, before.least));
+  }
+  if (facts.writes == Answer::kYes) {
+    for (; before.most > before.least; --before.most) {
+      ETCDPP_ASSIGN(const bool fits, witness.may_have_made(entry, before.most));
+      if (fits) break;
+    }
+    proofs.bound(entry.index, before);
+    --before.most;
+  }
+  if (fits_least) --before.least;
+  proofs.bound(entry.index - 1, before);
+  return fits_least;
+}
+
+// If a client writes only by transactions, no entry of the log must have written. Each might be the failed repetition
+// of a request from before the log. But only a client that has lost the answer repeats a swap of a certain revision. If
+// several swaps fit the database in order, at least the last of them is taken to be the original.
+base::Result<> Deduction::bound_by_swaps(std::span<const FittingSwap> swaps, Proofs& proofs) {
+  std::size_t fitting = 0;
+  for (const FittingSwap& swap : swaps) {
+    ETCDPP_ASSIGN(const bool fits, in_.database->witness().succeeds(swap.key, swap.expected, swap.revision));
+    if (fits && ++fitting == kConvincingSwaps) proofs.bound_initial_revision(swap.revision - 1);
+  }
+  return {};
+}
+
+base::Result<> Deduction::go_forward(std::span<EntryRun> runs, RevisionAt before) {
+  for (EntryRun& run : runs) {
+    Proofs& proofs = run.proofs;
+    proofs.bound(run.first - 1, before.carried_to(run.first - 1));
+    if (run.has_database) {
+      const auto [first, last] = proofs.open_entries();
+      ETCDPP_TRY(each_entry(in_.log, in_.hooks, first, last,
+                            [&](const EntryView& entry, const Stretch&) { return step_forward(entry, proofs); }));
+    }
+    if (proofs.contradicted()) return {};
+    if (last_unknown(run) >= run.first) ETCDPP_TRY(pass(run, last_unknown(run), nullptr));
+    if (reaches_database(run)) in_.database->conclude(proofs);
+    before = {last_unknown(run), proofs.of(last_unknown(run)).after};
+  }
+  return {};
+}
+
+base::Result<> Deduction::step_forward(const EntryView& entry, Proofs& proofs) {
+  if (proofs.contradicted()) return {};
+  Witness& witness = in_.database->witness();
+  const Proofs::Facts facts = proofs.of(entry.index);
+  Between after = proofs.of(entry.index - 1).after;
+  if (facts.writes != Answer::kNo && after.most < facts.after.most) {
+    ETCDPP_ASSIGN(const bool fits, witness.may_have_made(entry, after.most + 1));
+    if (fits) ++after.most;
+  }
+  if (facts.writes == Answer::kYes) ++after.least;
+  for (after = after.within(facts.after); facts.writes == Answer::kYes && after.least < after.most; ++after.least) {
+    ETCDPP_ASSIGN(const bool fits, witness.may_have_made(entry, after.least));
+    if (fits) break;
+  }
+  proofs.bound(entry.index, after);
+  return {};
+}
+
+base::Result<Between> Deduction::pass(EntryRun& run, std::uint64_t last, const Listener* listener) {
+  const bool reaches = reaches_database(run);
+  PartialStore store({.log = in_.log,
+                      .proofs = run.proofs,
+                      .keys = in_.keys,
+                      .focus = run.from_empty ? nullptr : &in_.focus,
+                      .database = run.has_database ? in_.database : nullptr,
+                      .reaches_database = reaches,
+                      .leases = reaches ? &old_leases_ : nullptr,
+                      .trust_kubernetes = run.trusts_swaps});
+  const EntryView* current = nullptr;
+  if (listener != nullptr) store.report_to([&](Change& change) { listener->change(*current, change); });
+  if (run.from_empty) store.start_empty(run.last);
+  const auto after_entry = [&](std::uint64_t index) -> base::Result<> {
+    if (!reaches || index != applied()) return {};
+    store.reach_database();
+    return listener != nullptr ? listener->database() : base::Result<>();
+  };
+  const auto apply = [&](const EntryView& entry, const Stretch&) -> base::Result<> {
+    current = &entry;
+    ETCDPP_TRY(store.apply(entry, run.doubt != nullptr ? run.doubt : in_.refusals.doubt(entry)));
+    if (listener != nullptr) ETCDPP_TRY(listener->entry(entry, store.refusal()));
+    return after_entry(entry.index);
+  };
+  ETCDPP_TRY(after_entry(run.first - 1));
+  ETCDPP_TRY(each_entry(in_.log, in_.hooks, run.first, last, apply));
+  return store.revision();
+}
+
+}  // namespace etcdpp::inspect::log
