@@ -5,6 +5,8 @@ usage: random_histories.py <etcdppctl> <etcdppd> [--seed N] [--cases N] [--shado
 
 Each seed sends random requests to etcdppd or etcd, deletes the keys, and compacts. A case is its WAL without a random
 beginning, perhaps with a gap, and beside its database, an older one or none; or its archive without some objects.
+`waldump --history` must be as certain as `history`. If OLD names the programs of a release, nothing that one of them
+proves may be in doubt.
 """
 
 import argparse
@@ -38,7 +40,7 @@ parser.add_argument("--seed", type=int, default=0)
 parser.add_argument("--cases", type=int, default=20)
 parser.add_argument("--shadow-of", action="append", default=[], help="also read the archive of a shadow of this etcd")
 OPTIONS = parser.parse_args()
-FEATURES = ["kubernetes", "auth", "plain", "alarm", "only transactions", "swaps", "compaction"]
+FEATURES = ["kubernetes", "auth", "plain", "alarm", "only transactions", "swaps", "compaction", "users", "jwt"]
 QUICK = {"--bcrypt-cost": 4, "--heartbeat-interval": 10, "--election-timeout": 100}
 EVERYTHING = {"key": encoded("\0"), "range_end": encoded("\0")}
 totals = collections.Counter()
@@ -74,7 +76,44 @@ class TimedClient(Client):
         if not (self.is_etcd and re.search("request_delete_range.*ignore_", json.dumps(request))):
             super().submit(kind, path, request, times)
 
+    def change_users(self):
+        """Many changes fail. With a JWT, bob and the administrator go on for a while with an outdated auth revision."""
+        other = {"name": self.random.choice(["ann", "eve"])}
+        permission = {"permType": "READWRITE", "key": encoded("c")}
+        path, request = self.random.choice(
+            [
+                ("user/add", other | {"password": "p"}),
+                ("user/add", other | {"options": {"no_password": True}}),
+                ("user/changepw", other | {"password": "q"}),
+                ("user/delete", other),
+                ("user/grant", {"user": other["name"], "role": "some"}),
+                ("role/add", other),
+                ("role/grant", {"name": "some", "perm": permission}),
+                ("role/revoke", {"role": "some", "key": encoded("c")}),
+            ]
+        )
+        self.call("auth/" + path, request, "administrator")
+        self.log_in("root")
+
+    def log_in(self, who):
+        name = "root" if who == "administrator" else who
+        self.tokens[who] = self.call("auth/authenticate", {"name": name, "password": "p"}, None)["token"]
+
+    def run(self, member):
+        self.tokens.pop("administrator", None)
+        if self.feature in ("users", "jwt"):
+            self.connect(member)
+            if not self.tokens:
+                self.enable_auth(member)
+        super().run(member)
+
     def send(self):
+        if self.feature in ("users", "jwt"):
+            for who in ("administrator", "bob"):
+                if who not in self.tokens or self.random.random() < 0.1:
+                    self.log_in(who)
+            if self.random.random() < 0.08:
+                self.change_users()
         if self.feature != "kubernetes":
             return super().send()
         verb = self.random.choice(["create", "update", "update", "update", "delete"])
@@ -107,14 +146,61 @@ class TimedClient(Client):
         self.call("kv/compaction", {"revision": self.revision - self.random.choice([0, 0, 1, 20]), "physical": True})
 
 
-def json_lines(*command):
+def json_lines(*command, codes=(0, 1)):
     done = subprocess.run(command, capture_output=True, text=True, env=ENV, check=False)
-    check(f"{command} ends normally", done.returncode in (0, 1) and "contradict" not in done.stderr, done.stderr)
+    check(f"{command} ends normally", done.returncode in codes and "contradict" not in done.stderr, done.stderr)
     return [json.loads(line) for line in done.stdout.splitlines()]
 
 
 def history(source, *flags):
     return json_lines(OPTIONS.ctl, "history", "--prefix", "", "--from", source, "-wjson", *flags)
+
+
+def writes_of(programs, source, keys):
+    """What the two tools say, as (tool, index, key, value) with its row. A deletion has no value."""
+    found = []
+    for row in json_lines(programs / "etcdppctl", "history", "--prefix", "", "--from", source, "-wjson"):
+        if "range_end" not in row and row["key"] in keys:
+            found.append((("history", row["index"], row["key"], row["event"] == "deleted"), row))
+    for key in keys:
+        for row in json_lines(programs / "waldump", "--history", key, "-ojson", source, codes=(0, 4)):
+            if "index" in row and "refused" not in row and row["committed"]:
+                if "value" in row:
+                    row["value"] = row["value"].encode().decode("unicode_escape")
+                found.append((("waldump", row["index"], key, row["history"] == "delete"), row))
+    return found
+
+
+def compare_tools(what, source, client, lost):
+    keys = sorted({write.key for write in client.writes})[:: 3 if client.feature == "kubernetes" else 1]
+    rows = writes_of(Path(OPTIONS.ctl).parent, source, keys)
+    certain = [(write, row) for write, row in rows if "uncertain" not in row]
+    for (tool, index, key, deletion), row in certain:
+        known = {"index": index, "key": key, "event": "delete" if deletion else "put"}
+        known |= {"value": row.get("value"), "revision": int(row.get("revision", 0)), "sub": row.get("sub-revision")}
+        fits = [w for w in client.writes if all(getattr(w, name) == it for name, it in known.items() if it)]
+        check(f"{what}: a certain row of {tool} is true", fits, row)
+
+    def lacks(tool, write, row, fields):
+        same = [other for found, other in certain if found == (tool, *write[1:])]
+        return not any(all(str(other.get(name)) == str(row[name]) for name in fields if name in row) for other in same)
+
+    for write, row in certain:
+        if write[0] == "history":
+            check(f"{what}: waldump proves what history does", not lacks("waldump", write, row, ["value"]), row)
+    if "OLD" not in os.environ:
+        return
+    earlier = writes_of(Path(os.environ["OLD"]), source, keys)
+    happened = {(write.index, write.key) for write in client.writes}
+    for write, row in earlier:
+        if "uncertain" not in row and write[1:3] in happened:
+            totals[f"certain in the release's {write[0]}"] += 1
+            check(f"{what}: still proved", not lacks(write[0], write, row, ["value", "revision", "version"]), row)
+    for write, row in rows:
+        totals[f"{'uncertain' if 'uncertain' in row else 'certain'} in {write[0]}"] += 1
+        # The release leaves out the entry after a gap.
+        if "uncertain" in row and not write[3] and write[1:3] not in happened and write[1] != lost + 1:
+            check(f"{what}: a put that was ruled out is not in doubt", any(write == it for it, _ in earlier), row)
 
 
 def seconds(rfc3339):
@@ -184,10 +270,9 @@ def wal_cases(what, work, client, target, database):
         if beside:
             shutil.copytree(work / beside / "member" / database, cut / "member" / database)
         case = f"{what}, from entry {begin} without {lost}, database of {beside}"
-        compare_history(case, cut, client, set(range(begin, client.index + 1)) - {lost, lost + 1})
-        # An older database is also a backup, whose outdated values undelete restores with a warning.
-        if beside != "older":
-            compare_undelete(case, cut, client, target)
+        compare_history(case, cut, client, set(range(begin, client.index + 1)) - {lost})
+        compare_tools(case, cut, client, lost)
+        compare_undelete(case, cut, client, target)
         if number < 2:
             revision = client.random.randint(client.revision // 2, client.revision)
             compare_undelete(f"{case}, revision {revision}", cut, client, target, revision=revision)
@@ -221,19 +306,22 @@ def archive_cases(what, archive, client, target):
         for path in [client.random.choice(chunks)] if damage == "a gap" else [chunks[0], *databases(archive)]:
             os.remove(path)
         compare_history(f"{what}, archive with {damage}", archive, client, archived_indices(archive))
-        if not databases(archive) and archived_indices(archive) & {1, client.index} == {client.index}:
+        if client.index in archived_indices(archive):
             compare_undelete(f"{what}, archive with {damage}", archive, client, target)
         totals["archives"] += 1
 
 
 def play(seed, work, target, etcd):
-    is_etcd = etcd and seed % 3 == 2
+    is_etcd = etcd and seed % 4 == 2
     client = TimedClient(seed, FEATURES[seed % len(FEATURES)], is_etcd)
     what = f"seed {seed} ({client.feature}, {'etcd' if is_etcd else 'etcdppd'})"
     for is_last in (False, True):
         # With an odd seed, the archive begins with a base snapshot instead of the first entry.
         archives = not is_etcd and (is_last or seed % 2 == 0)
         flags = QUICK | ({"--wal-archive": work / "archive", "--wal-archive-interval": "50ms"} if archives else {})
+        if client.feature == "jwt":
+            (work / "jwt.key").write_text("0123456789abcdef" * 2)
+            flags["--auth-token"] = f"jwt,sign-method=HS256,priv-key={work}/jwt.key,ttl=1h"
         with Member(OPTIONS.ctl, f"{etcd}/etcd" if is_etcd else OPTIONS.server, work / "data", flags) as member:
             member.must_be_ready()
             if archives:

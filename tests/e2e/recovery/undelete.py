@@ -201,6 +201,44 @@ def without_backup(store):
         check_equal("the namespace is back", other.values(b"/registry/"), objects)
 
 
+def gaps(store):
+    def step(values):
+        """Returns the index of the write, and the chunks that have it."""
+        earlier = set(pieces(f"{WORK}/gappy"))
+        store.fill(values)
+        if HAS_ARCHIVE:
+            await_archived(store)
+        return int(store.call("/v3/maintenance/status", {})["raftIndex"]), set(pieces(f"{WORK}/gappy")) - earlier
+
+    step({b"/gap/a": b"outdated", b"/gap/b": b"outdated"})
+    before_gap = store.revision()
+    store.ctl("snapshot", "save", f"{WORK}/before.db")
+    lost_index, lost_chunks = step({b"/gap/a": b"lost", b"/gap/b": b"lost"})
+    step({b"/gap/b": b"last"})
+    store.ctl("del", "--prefix", "/gap/")
+    step({b"/later": b""})
+    store.compact()
+    step({b"/later": b""})
+    store.end()
+    wal = f"{store.directory}/member/wal"
+    records = list(read_records(glob.glob(f"{wal}/*.wal")[0]))
+    shutil.rmtree(wal)
+    write_cut_log(records, lost_index + 1, wal)
+    for path in lost_chunks:
+        os.remove(path)
+    with Store("after_gap") as other:
+        for source in ([f"{WORK}/before.db", "--from", store.directory], *[[f"{WORK}/gappy"]] * HAS_ARCHIVE):
+            words = ("--prefix", "/gap/", "--from", *source)
+            other.undelete(*words, code=1, says="--include-uncertain")
+            check_equal(f"{source}: no value from before the gap", other.values(b"/gap/"), {b"/gap/b": b"last"})
+            other.ctl("del", "--prefix", "/gap/")
+            other.undelete(*words, "--include-uncertain", says="are missing")
+            check_equal("or the newest, if asked", other.values(b"/gap/"), {b"/gap/a": b"outdated", b"/gap/b": b"last"})
+            other.undelete(*words, f"--rev={before_gap}", "--overwrite")
+            check_equal("a revision before the gap is certain", set(other.values(b"/gap/").values()), {b"outdated"})
+            other.ctl("del", "--prefix", "/gap/")
+
+
 def main():
     os.mkdir(f"{WORK}/tmp")
     groups = [
@@ -211,6 +249,7 @@ def main():
             {"--wal-archive": f"{WORK}/chunks", "--wal-archive-interval": "50ms"} if HAS_ARCHIVE else {},
             [without_backup],
         ),
+        ({"--wal-archive": f"{WORK}/gappy", "--wal-archive-interval": "50ms"} if HAS_ARCHIVE else {}, [gaps]),
     ]
     for flags, tests in groups:
         store = Store(tests[0].__name__, flags)

@@ -120,6 +120,18 @@ std::vector<recovery::Way> ways_to_try(std::vector<recovery::Way> ways, const Wi
   return chosen;
 }
 
+/// The last entry that a member with a WAL knew to be committed. A snapshot alone does not promise the entries before
+/// it.
+raft::Index last_committed(const std::vector<recovery::MemberFiles>& members) {
+  raft::Index last = 0;
+  for (const recovery::MemberFiles& files : members) {
+    if (!files.log) continue;
+    last = std::max(last, files.log->commit);
+    if (const auto* database = files.newest_database()) last = std::max(last, database->state.consistent_index);
+  }
+  return last;
+}
+
 base::Result<std::vector<Source>> way_sources(const std::vector<std::string>& paths, const Wish& wish,
                                               const Workplace& place) {
   ETCDPP_ASSIGN(recovery::History read,
@@ -138,7 +150,9 @@ base::Result<std::vector<Source>> way_sources(const std::vector<std::string>& pa
   for (recovery::Way& way : ways_to_try(recovery::find_ways(history->members), wish)) {
     sources.emplace_back([history, way = std::move(way), place, doubts](Past& past) -> base::Result<Reading> {
       ETCDPP_ASSIGN(const Span span, read_way(*history, way, place, past));
-      return Reading{span, doubts};
+      const raft::Index last = last_committed(history->members);
+      if (past.wish().revision == 0 && way.end() < last) past.doubt_all("later entries of the WAL are missing");
+      return Reading{span, doubts, last};
     });
   }
   return sources;

@@ -1,5 +1,6 @@
 #include "rounds.h"
 
+#include <algorithm>
 #include <bit>
 #include <ranges>
 #include <string>
@@ -16,16 +17,20 @@ std::vector<Round> rounds_for(const PastSources& places, const Wish& wish) {
   const std::vector<archive::RecoveryWindow> windows = coverage.windows();
   const std::vector<wal::Moment> starting_points = coverage.starting_points();
   std::vector<Round> rounds;
+  std::int64_t complete_at = coverage.newest().value_or(wal::Moment{}).revision;
   for (const auto& [first, last] : windows | std::views::reverse) {
     std::size_t count = 0;
     for (const wal::Moment& beginning : starting_points | std::views::reverse) {
       if (beginning.index < first.index || beginning.index > last.index) continue;
       if (beginning == first || (!wish.all && std::has_single_bit(++count)))
-        rounds.push_back({archive::Span{beginning.index, last.index}});
+        rounds.push_back({archive::Span{beginning.index, last.index}, false, complete_at});
     }
+    // What the later windows know has been tried, so a gap without a revision hides nothing.
+    if (last.revision >= complete_at) complete_at = std::min(complete_at, first.revision);
   }
   if (rounds.empty() || !places.older.empty())
-    rounds.insert(wish.all ? rounds.begin() : rounds.end(), {archive::Span{0, coverage.newest()->index}, true});
+    rounds.insert(wish.all ? rounds.begin() : rounds.end(),
+                  {archive::Span{0, coverage.newest()->index}, true, coverage.newest()->revision});
   return rounds;
 }
 
@@ -45,9 +50,13 @@ base::Result<std::vector<Source>> sources_of(const Round& round, PastSources& pl
     return base::Error(recovery::Errc::kUnreachable,
                        doubts.empty() ? "the archive does not reach so far back" : doubts.front());
   ETCDPP_ASSIGN(std::vector<Source> sources, file_sources(paths, wish, place));
+  const std::uint64_t last_entry = round.span ? places.timeline->coverage().newest().value_or(wal::Moment{}).index : 0;
   for (Source& source : sources) {
-    source = [&places, doubts, plain = std::move(source)](Past& past) -> base::Result<Reading> {
+    source = [&places, doubts, last_entry, complete_at = round.complete_at,
+              plain = std::move(source)](Past& past) -> base::Result<Reading> {
       ETCDPP_ASSIGN(Reading reading, plain(past));
+      if (reading.span.newest < complete_at) past.doubt_all("later entries of the archive are missing");
+      reading.last_entry = std::max(reading.last_entry, last_entry);
       for (std::string& doubt : reading.doubts) doubt = places.about_objects(std::move(doubt));
       reading.doubts.insert(reading.doubts.end(), doubts.begin(), doubts.end());
       return reading;

@@ -13,6 +13,8 @@ struct Round {
   /// What is fetched of the timeline.
   std::optional<archive::Span> span{};
   bool with_format_1 = false;
+  /// A source that ends before this revision is followed by a gap, in which any key may have changed.
+  std::int64_t complete_at = 0;
 };
 
 /// There is at least one. Each reaches about twice as far back as the one before.

@@ -22,6 +22,8 @@ struct Reading {
   Span span;
   /// Why the source may be incomplete or wrong, in whole sentences.
   std::vector<std::string> doubts{};
+  /// The index of the last entry that its files show, also beyond a gap, or 0.
+  std::uint64_t last_entry = 0;
 };
 
 /// Tells a Past the changes that it knows. It shows its progress, and only reads. Threads: one.
@@ -42,8 +44,9 @@ struct Workplace {
 /// The sources in snapshots, databases, data directories, log directories and archives of etcd or etcdpp. There is at
 /// least one. The first is the quickest to read; later ones reach further back, or are damaged.
 ///
-/// The entries of a log are applied to a copy of the database before them, so compactions hide nothing. A damaged
-/// database is salvaged. Errors: those of recovery::read_history().
+/// The entries of a log are applied to a copy of the database before them, so compactions hide nothing. The values from
+/// before a gap in the entries are uncertain. A damaged database is salvaged. Errors: those of
+/// recovery::read_history().
 base::Result<std::vector<Source>> file_sources(const std::vector<std::string>& paths, const Wish& wish,
                                                const Workplace& place);
 

@@ -94,7 +94,8 @@ Source wal_source(const std::string& path, const Workplace& place) {
       summary.notes.emplace_back(
           "The WAL does not prove every revision, so the deletion may have begun at a later one.");
     return Reading{{.oldest = 0, .newest = summary.revision.value_or(changes.newest), .from_file = true},
-                   std::move(summary.notes)};
+                   std::move(summary.notes),
+                   summary.last_index};
   };
 }
 

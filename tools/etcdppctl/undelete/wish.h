@@ -28,7 +28,7 @@ struct Wish {
   bool all = false;
   bool overwrite = false;
   bool skip_lost_leases = false;
-  /// Values that a purged WAL does not prove are restored too.
+  /// Values that the files do not prove are restored too.
   bool include_uncertain = false;
 
   bool for_namespace() const { return !name_space.empty(); }

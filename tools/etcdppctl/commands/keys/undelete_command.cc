@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <optional>
 #include <ostream>
-#include <set>
 #include <utility>
 
 #include <etcdpp/base/clock.h>
@@ -53,9 +53,10 @@ Outcome<Wish> read_wish(const Session& session) {
 /// A plan, or the reason why a source gives none.
 using Attempt = std::expected<Plan, std::string>;
 
-base::Result<Attempt> plan_from(const Source& source, const Wish& wish, Target& target) {
+base::Result<Attempt> plan_from(const Source& source, const Wish& wish, Target& target, std::uint64_t& last_entry) {
   Past past(wish);
   ETCDPP_ASSIGN(const Reading reading, source(past));
+  last_entry = reading.last_entry;
   ETCDPP_ASSIGN(Present present, target.look_up(keys_for_choice(past, reading.span)));
   auto choice = choose(past, reading.span, present);
   if (!choice) {
@@ -68,22 +69,37 @@ base::Result<Attempt> plan_from(const Source& source, const Wish& wish, Target& 
   return make_plan(*std::move(choice), wish, present, leases);
 }
 
-/// 0 for a source that does not help, 1 if it helps in part, and 2 if no other source is needed.
-int worth_of(const Attempt& attempt) {
-  if (!attempt || attempt->steps.empty()) return 0;
-  return std::ranges::find(attempt->steps, Fate::kLost, &Step::fate) == attempt->steps.end() ? 2 : 1;
+/// How much a source helps. After kUncertain, older sources are of no use, but a later WAL may be.
+enum class Worth { kNone, kPart, kUncertain, kAll };
+
+bool is_uncertain(const Step& step) {
+  return !step.life.uncertain_value.empty() && (step.writes() || step.fate == Fate::kUncertain);
+}
+
+Worth worth_of(const Attempt& attempt) {
+  if (!attempt || attempt->steps.empty()) return Worth::kNone;
+  if (std::ranges::find(attempt->steps, Fate::kLost, &Step::fate) != attempt->steps.end()) return Worth::kPart;
+  return std::ranges::any_of(attempt->steps, is_uncertain) ? Worth::kUncertain : Worth::kAll;
 }
 
 std::ptrdiff_t count_writes(const Attempt& attempt) {
   return attempt ? std::ranges::count_if(attempt->steps, &Step::writes) : 0;
 }
 
-/// A better source must not hide that some keys cannot come back.
-void keep_lost_keys(const Plan& worse, Plan& better) {
-  std::set<base::Bytes> planned;
-  for (const Step& step : better.steps) planned.insert(step.key);
-  for (const Step& step : worse.steps)
-    if (step.fate == Fate::kLost && !planned.contains(step.key)) better.steps.push_back(step);
+/// A better source must not hide that some keys cannot come back, or that only an uncertain value is known.
+void keep_open_keys(const Plan& worse, Plan& better, const Wish& wish) {
+  std::map<base::Bytes, std::size_t> planned;
+  for (std::size_t i = 0; i < better.steps.size(); ++i) planned.emplace(better.steps[i].key, i);
+  for (const Step& step : worse.steps) {
+    if (step.fate != Fate::kLost && !is_uncertain(step)) continue;
+    const auto known = planned.find(step.key);
+    if (known == planned.end()) {
+      better.steps.push_back(step);
+    } else if (better.steps[known->second].fate == Fate::kLost) {
+      better.steps[known->second] = step;
+    }
+  }
+  put_in_order(better.steps, wish.layout);
 }
 
 /// Tries sources until one leaves nothing to be desired.
@@ -91,25 +107,38 @@ struct PlanSearch {
   const Wish& wish;
   Target& target;
   std::optional<Attempt> best{};
+  /// The values of `best` are from before a gap, and the files go on up to this entry. Otherwise it is 0.
+  std::uint64_t beyond_gap = 0;
 
-  bool is_done() const { return best && worth_of(*best) == 2; }
+  Worth worth() const { return best ? worth_of(*best) : Worth::kNone; }
+  bool is_done() const { return worth() >= Worth::kUncertain; }
 
   base::Result<> try_each(const std::vector<Source>& sources) {
     for (auto source = sources.begin(); source != sources.end() && !is_done(); ++source) {
       // An older source must not take the place of one that has failed, because its values may be stale.
-      ETCDPP_ASSIGN(Attempt attempt, plan_from(*source, wish, target));
-      if (!best || worth_of(attempt) > worth_of(*best)) best = std::move(attempt);
+      std::uint64_t last_entry = 0;
+      ETCDPP_ASSIGN(Attempt attempt, plan_from(*source, wish, target, last_entry));
+      if (worth() == Worth::kPart && worth_of(attempt) == Worth::kUncertain) {
+        keep_open_keys(*attempt, **best, wish);
+      } else if (!best || worth_of(attempt) > worth()) {
+        best = std::move(attempt);
+      }
+      if (worth() == Worth::kUncertain) beyond_gap = last_entry;
     }
     return {};
   }
 
-  /// Takes the plan from a WAL if it restores more keys, or explains better why it cannot.
+  /// Takes the plan from a WAL if it restores more keys, explains better why it cannot, or comes after a gap.
   base::Result<> try_wal(const Source& source) {
-    auto attempt = plan_from(source, wish, target);
-    if (!attempt) return best && worth_of(*best) > 0 ? base::Result<>() : attempt.error();
+    std::uint64_t last_entry = 0;
+    auto attempt = plan_from(source, wish, target, last_entry);
+    if (!attempt) return worth() > Worth::kNone ? base::Result<>() : attempt.error();
+    if (last_entry < beyond_gap) return {};
     if (!best || count_writes(*attempt) > count_writes(*best) ||
-        (count_writes(*best) == 0 && worth_of(*attempt) > worth_of(*best))) {
-      if (best && *best && *attempt) keep_lost_keys(**best, **attempt);
+        (count_writes(*best) == 0 && worth_of(*attempt) > worth()) ||
+        (beyond_gap != 0 && worth_of(*attempt) > Worth::kNone)) {
+      beyond_gap = 0;
+      if (best && *best && *attempt) keep_open_keys(**best, **attempt, wish);
       best = *std::move(attempt);
     }
     return {};
@@ -132,7 +161,7 @@ base::Result<> try_remaining_wals(PastSources& places, PlanSearch& search, base:
       !(is_only_source && tried.error().code == std::errc::device_or_resource_busy))
     return tried;
   // A lone data directory is always read, because a compaction may have hidden only a part of the deletion.
-  if (search.is_done() && !is_only_source) return tried;
+  if (search.worth() == Worth::kAll && !is_only_source) return tried;
   std::vector<std::string> paths = places.files;
   std::erase_if(paths, std::not_fn(has_wal));
   if (paths.empty() && places.timeline != nullptr && places.reader.faults().empty()) {
@@ -145,7 +174,7 @@ base::Result<> try_remaining_wals(PastSources& places, PlanSearch& search, base:
   }
   for (const std::string& path : paths) {
     tried = search.try_wal(wal_source(path, place));
-    if (!tried || search.is_done()) break;
+    if (!tried || (search.is_done() && search.beyond_gap == 0)) break;
   }
   return tried;
 }
@@ -237,7 +266,8 @@ Command undelete_command() {
           "The cluster knows the deletions since its last compaction. For older ones, name snapshots, archives, data\n"
           "directories or a damaged database with --from. They are only read; working copies are made in TMPDIR.\n"
           "Without a backup, a data directory of etcdpp or etcd has the values that were written since its oldest WAL\n"
-          "segment. Those that the files do not prove are listed as uncertain, and need --include-uncertain.\n\n"
+          "segment. Values that the files do not prove, such as those from before a gap in an archive or a WAL, are\n"
+          "listed as uncertain, and need --include-uncertain.\n\n"
           "The exit code is 1 if no deletion is known, or if a key cannot come back.",
       .examples =
           "$ etcdppctl undelete /shop/bread\n"
@@ -258,7 +288,7 @@ Command undelete_command() {
                 {"overwrite", 0, kBool, "false", "also replace existing keys, and objects that are being deleted"},
                 {"skip-lost-leases", 0, kBool, "false",
                  "leave out keys whose lease is gone, instead of making them permanent"},
-                {"include-uncertain", 0, kBool, "false", "also restore values that a purged WAL does not prove"},
+                {"include-uncertain", 0, kBool, "false", "also restore values that the files do not prove"},
                 {"dry-run", 0, kBool, "false", "show what would come back, and write nothing"}},
       .run = undelete::run_undelete,
       .children = {},
