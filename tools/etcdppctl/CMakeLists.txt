@@ -42,6 +42,8 @@ target_sources(etcdpp_ctl PRIVATE
 target_link_libraries(etcdpp_ctl PRIVATE etcdpp::archive etcdpp::objects etcdpp::history)
 target_sources(etcdpp_ctl PRIVATE commands/keys/wal_history.cc stores/history_flags.cc undelete/wal_source.cc)
 target_sources(etcdpp_ctl PRIVATE
+  commands/keys/import_command.cc import/import_file.cc import/importer.cc import/key_file.cc import/text_input.cc)
+target_sources(etcdpp_ctl PRIVATE
   findings/absence.cc findings/access.cc findings/certificates.cc findings/clocks.cc findings/disks.cc
   findings/endpoints.cc findings/findings.cc findings/keys.cc findings/leadership.cc findings/links.cc
   findings/members.cc findings/quota.cc findings/repairs.cc findings/space.cc findings/unchecked.cc
@@ -84,5 +86,5 @@ etcdpp_add_test(etcdppctl_test
 etcdpp_add_test(findings_test SOURCES findings/findings_test.cc probes/key_sizes_test.cc probes/scraped_metrics_test.cc
   probes/peer_urls_test.cc probes/progress_test.cc
   DEPS etcdpp_ctl)
-etcdpp_add_test(undelete_test SOURCES undelete/plan_test.cc DEPS etcdpp_ctl)
+etcdpp_add_test(undelete_test SOURCES undelete/plan_test.cc import/key_file_test.cc DEPS etcdpp_ctl)
 etcdpp_add_test(scratch_directory_test SOURCES system/scratch_directory_test.cc DEPS etcdpp_ctl)

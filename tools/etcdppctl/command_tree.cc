@@ -31,6 +31,7 @@ Command client_tree() {
   for (Command& kv : kv_commands()) children.push_back(std::move(kv));
   children.push_back(history_command());
   children.push_back(undelete_command());
+  children.push_back(import_command());
   children.push_back(txn_command());
   children.push_back(watch_command());
   children.push_back(lease_commands());

@@ -56,11 +56,30 @@ pb::TxnRequest transaction_of(std::span<const Step> steps) {
 base::Result<Present> Target::look_up(const std::vector<base::Bytes>& keys) {
   progress_.begin("looking for living keys", 0);
   Present present;
+  ETCDPP_TRY(read(keys, limits_.keys, false, [&present](const mvccpb::KeyValue& kv) {
+    present[kv.key()] = {kv.create_revision(), kv.mod_revision(), read_object(kv.value())};
+  }));
+  return present;
+}
+
+base::Result<> Target::read_values(std::span<const base::Bytes> keys,
+                                   const std::function<void(const base::Bytes&, const base::Bytes&)>& visit) {
+  constexpr std::size_t kValuesAtOnce = 16;
+  std::vector<base::Bytes> existing;
+  ETCDPP_TRY(read(keys, limits_.keys, true, [&existing](const mvccpb::KeyValue& kv) { existing.push_back(kv.key()); }));
+  return read(existing, kValuesAtOnce, false, [&visit](const mvccpb::KeyValue& kv) { visit(kv.key(), kv.value()); });
+}
+
+base::Result<> Target::read(std::span<const base::Bytes> keys, std::size_t at_once, bool keys_only,
+                            const std::function<void(const mvccpb::KeyValue&)>& visit) {
   for (std::size_t at = 0; at < keys.size();) {
-    const std::size_t count = std::min(limits_.keys, keys.size() - at);
+    const std::size_t count = std::min({at_once, limits_.keys, keys.size() - at});
     pb::TxnRequest request;
-    for (const base::Bytes& key : std::span(keys).subspan(at, count))
-      request.add_success()->mutable_request_range()->set_key(key);
+    for (const base::Bytes& key : keys.subspan(at, count)) {
+      pb::RangeRequest& range = *request.add_success()->mutable_request_range();
+      range.set_key(key);
+      range.set_keys_only(keys_only);
+    }
     const auto answer = client_.txn(request, how_);
     if (!answer) {
       if (count == 1 || !(has_too_many_keys(answer.error()) || has_too_many_bytes(answer.error())))
@@ -68,14 +87,12 @@ base::Result<Present> Target::look_up(const std::vector<base::Bytes>& keys) {
       limits_.keys = count / 2;
       continue;
     }
-    for (const pb::ResponseOp& found : answer->responses()) {
-      for (const mvccpb::KeyValue& kv : found.response_range().kvs())
-        present[kv.key()] = {kv.create_revision(), kv.mod_revision(), read_object(kv.value())};
-    }
+    for (const pb::ResponseOp& found : answer->responses())
+      for (const mvccpb::KeyValue& kv : found.response_range().kvs()) visit(kv);
     progress_.add(request.ByteSizeLong() + answer->ByteSizeLong());
     at += count;
   }
-  return present;
+  return {};
 }
 
 base::Result<Leases> Target::look_up(const Leases& leases) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <span>
 #include <vector>
 
@@ -14,7 +15,7 @@
 
 namespace etcdpp::ctl::undelete {
 
-/// The cluster that gets the keys back.
+/// The cluster that gets the keys back. `etcdppctl import` writes through it too.
 ///
 /// If the server has lower limits than the default ones, the transactions become smaller until it accepts them.
 /// Threads: one. Errors: those of the calls, each of which `how` limits.
@@ -24,6 +25,9 @@ class Target {
       : client_(client), how_(how), progress_(progress) {}
 
   base::Result<Present> look_up(const std::vector<base::Bytes>& keys);
+  /// Visits those of the keys that exist. Only a few values are in memory at a time.
+  base::Result<> read_values(std::span<const base::Bytes> keys,
+                             const std::function<void(const base::Bytes& key, const base::Bytes& value)>& visit);
   /// Returns those of the leases that exist.
   base::Result<Leases> look_up(const Leases& leases);
 
@@ -34,6 +38,8 @@ class Target {
   base::Result<> write(std::vector<Step>& steps, const Wish& wish);
 
  private:
+  base::Result<> read(std::span<const base::Bytes> keys, std::size_t at_once, bool keys_only,
+                      const std::function<void(const mvccpb::KeyValue&)>& visit);
   base::Result<> write_together(std::span<Step> steps, const Wish& wish);
   base::Result<> write_large_value(Step& step, const Wish& wish);
   base::Result<> notice_living_keys(std::span<Step> steps, bool perhaps_ours);

@@ -12,6 +12,7 @@ Command txn_command();
 Command watch_command();
 Command lease_commands();
 Command history_command();
+Command import_command();
 Command make_mirror_command();
 Command undelete_command();
 
