@@ -38,14 +38,15 @@ def load(scenario, members, timeout):
 
 def others(cluster, members, timeout):
     everybody, late = cluster.at("all"), calm_from(cluster.scenario) + 1
-    yield client("writer", "put", members, timeout)
-    yield client("impatient writer", "put", members, IMPATIENT_SECONDS)
+    # Otherwise the slower side would be spared the request that a fault hits.
+    yield client("writer", "put", members, timeout, Punctual=True)
+    yield client("impatient writer", "put", members, IMPATIENT_SECONDS, Punctual=True)
     # The faults give most clients an error on etcd too, so some begin only afterwards.
     yield client("late writer", "put", members, timeout, From=late)
     yield client("late impatient writer of 40 KB", "put", members, IMPATIENT_SECONDS, From=late, ValueBytes=40_000)
     yield client("late lister", "list", members, timeout, From=late, Interval=1)
     yield client("lister", "list", members, timeout, Interval=1)
-    yield client("watcher", "watch", everybody, timeout)
+    yield client("watcher", "watch", members[:1] + [m for m in everybody if m is not members[0]], timeout)
     yield client("watcher that requires a leader", "watch-with-leader", members, timeout)
     yield client("holder of a lease", "lease", members, timeout)
     yield client("two contenders for a lock", "lock", members, timeout, Workers=2, Connections=2, Interval=2)

@@ -13,6 +13,7 @@ type client struct {
 	Workers, Connections, ValueBytes int
 	From, Until, Timeout             float64
 	Interval                         float64 // With 0, each worker makes one request, all at the same time.
+	Punctual                         bool    // A request does not wait for the one before it.
 
 	mutex    sync.Mutex
 	requests int
@@ -66,7 +67,12 @@ func (c *client) repeat(do func(ctx context.Context, worker int) error) {
 		workers.Go(func() {
 			for next := c.From + c.Interval*float64(worker)/float64(c.Workers); next < c.Until; {
 				sleepUntil(next)
-				c.measure(func(ctx context.Context) error { return do(ctx, worker) })
+				work := func() { c.measure(func(ctx context.Context) error { return do(ctx, worker) }) }
+				if c.Punctual {
+					workers.Go(work)
+				} else {
+					work()
+				}
 				if c.Interval == 0 {
 					return
 				}

@@ -89,31 +89,34 @@ func (c *client) putJSON() func() {
 
 // watchJSON goes on at the next member when a stream ends or cannot be opened. A stream that breaks is an error.
 func (c *client) watchJSON() func() {
+	first := insist(func(context.Context) (io.ReadCloser, error) { return openWatch(c.Endpoints[0], 1) })
 	return func() {
 		var p progress
 		go func() {
-			for i := 0; ; i++ {
-				if err := c.follow(c.Endpoints[i%len(c.Endpoints)], &p); err != nil {
-					c.fail(fmt.Errorf("the watch is lost: %w", err))
+			for body, i := first, 1; ; i++ {
+				if body != nil {
+					if err := c.follow(body, &p); err != nil {
+						c.fail(fmt.Errorf("the watch is lost: %w", err))
+					}
 				}
 				time.Sleep(retryPause)
+				body, _ = openWatch(c.Endpoints[i%len(c.Endpoints)], p.revision.Load()+1)
 			}
 		}()
 		c.awaitEvents(&p)
 	}
 }
 
-func (c *client) follow(endpoint string, p *progress) error {
+func openWatch(endpoint string, revision int64) (io.ReadCloser, error) {
 	g := newGateway()
-	defer g.CloseIdleConnections()
-	if g.logIn(context.Background(), endpoint) != nil {
-		return nil
+	if err := g.logIn(context.Background(), endpoint); err != nil {
+		return nil, err
 	}
-	request := object{"create_request": object{"key": []byte(pulseKey), "start_revision": p.revision.Load() + 1}}
-	body, err := g.send(context.Background(), endpoint+"/v3/watch", request)
-	if err != nil {
-		return nil
-	}
+	request := object{"create_request": object{"key": []byte(pulseKey), "start_revision": revision}}
+	return g.send(context.Background(), endpoint+"/v3/watch", request)
+}
+
+func (c *client) follow(body io.ReadCloser, p *progress) error {
 	defer body.Close()
 	for decoder := json.NewDecoder(body); ; {
 		var message struct {

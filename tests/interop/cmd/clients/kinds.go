@@ -35,11 +35,15 @@ func (c *client) prepare() func() {
 	case "json-watch":
 		return c.watchJSON()
 	}
+	endpoints := c.Endpoints
+	if strings.HasPrefix(c.Kind, "watch") {
+		endpoints = endpoints[:1] // The others are added later, so that the watch begins at the same member on both sides.
+	}
 	connections := make([]*clientv3.Client, c.Connections)
 	var all sync.WaitGroup
 	for i := range connections {
 		all.Go(func() {
-			connections[i] = connect(c.Endpoints)
+			connections[i] = connect(endpoints)
 			insist(func(ctx context.Context) (any, error) {
 				return connections[i].Get(ctx, pulseKey, clientv3.WithSerializable())
 			})
@@ -136,6 +140,7 @@ func (c *client) watch(ctx context.Context, etcd *clientv3.Client) func() {
 		}
 		return responses, nil
 	})
+	etcd.SetEndpoints(c.Endpoints...)
 	return func() {
 		var p progress
 		go func() {
