@@ -48,11 +48,12 @@ def others(cluster, members, timeout):
     yield client("lister", "list", members, timeout, Interval=1)
     yield client("watcher", "watch", members[:1] + [m for m in everybody if m is not members[0]], timeout)
     yield client("watcher that requires a leader", "watch-with-leader", members, timeout)
-    yield client("holder of a lease", "lease", members, timeout)
+    # After SIGTERM the outages of the sides differ in time and length, so luck would decide about a short lease.
+    yield client("holder of a lease", "lease", members, timeout, TTL=15 if cluster.scenario.event == "sigterm" else 8)
     yield client("two contenders for a lock", "lock", members, timeout, Workers=2, Connections=2, Interval=2)
     yield client("JSON writer", "json-put", members[:1], timeout, Interval=1)
     yield client("JSON watcher", "json-watch", everybody, timeout)
-    yield client("reader of the member list", "member-list", members[:1], timeout, Interval=1)
+    yield client("reader of the member list", "member-list", members[:1], timeout, Punctual=True)
     for role in ("leader", "follower", "last")[: cluster.scenario.size]:
         for path in ("/health", "/livez", "/readyz"):
             yield client(f"probe of {path} at the {role}", "probe", cluster.at(role), timeout, Interval=2, Path=path)

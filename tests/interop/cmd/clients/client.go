@@ -13,6 +13,7 @@ type client struct {
 	Workers, Connections, ValueBytes int
 	From, Until, Timeout             float64
 	Interval                         float64 // With 0, each worker makes one request, all at the same time.
+	TTL                              int64   // Of a lease.
 	Punctual                         bool    // A request does not wait for the one before it.
 
 	mutex    sync.Mutex

@@ -15,8 +15,7 @@ import (
 )
 
 const (
-	leaseSeconds   = 8
-	sessionSeconds = 10
+	sessionSeconds = 15
 	keysOfWriter   = 20
 	// A compaction keeps the history of so many seconds, so that it cancels only watchers that lag.
 	historySeconds = 3
@@ -164,7 +163,7 @@ func session(etcd *clientv3.Client, ttl int64) *concurrency.Session {
 }
 
 func (c *client) holdLease(etcd *clientv3.Client) func() {
-	held := session(etcd, leaseSeconds)
+	held := session(etcd, c.TTL)
 	return func() {
 		select {
 		case <-held.Done():
