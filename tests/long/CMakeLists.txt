@@ -61,8 +61,8 @@ etcdpp_add_long_test(damages 45 [[DAMAGES=200 tests/interop/run damages]])
 etcdpp_add_long_test(troubles 12 [[tests/troubles/generate.py $BIN --seeds 100]])
 etcdpp_add_long_test(corrupt_rows_seeds 10 [[tests/troubles/generate.py $BIN --troubles $(yes corrupt_rows | head -n 40)]])
 etcdpp_add_long_test(beside_etcd 15 [[tests/troubles/beside_etcd/compare.py $BIN --seeds 100]])
-# A probe's v2 entry, a stream to the leader in TCP's backoff, and a watch during a slow election
-etcdpp_add_long_test(beside_etcd_cases 3 [[tests/troubles/beside_etcd/compare.py $BIN --repeats 2 --scenarios old=3.5-v2 old=3.6,old_at=leader,network=isolated disk=700ms,event=crash]])
+# A probe's v2 entry, a stream to the leader in TCP's backoff, a watch during a slow election, and writes to a paused leader
+etcdpp_add_long_test(beside_etcd_cases 3 [[tests/troubles/beside_etcd/compare.py $BIN --repeats 2 --scenarios old=3.5-v2 old=3.6,old_at=leader,network=isolated disk=700ms,event=crash event=pause]])
 etcdpp_add_long_test(soak 31 [[tests/interop/run soak]])
 etcdpp_add_long_test(migration 20 [[ETCDPPD=$BIN/etcdppd tests/interop/run migration]])
 etcdpp_add_long_test(encodings 5 [[ETCDPPD=$BIN/etcdppd tests/interop/run encodings]])

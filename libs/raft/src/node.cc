@@ -1,6 +1,7 @@
 #include <etcdpp/raft/node.h>
 
 #include <algorithm>
+#include <functional>
 
 #include <etcdpp/raft/errc.h>
 
@@ -85,6 +86,13 @@ void Node::stop() {
 bool Node::step() {
   if (stopped_) return false;
   const bool took = inbox_.take(drained_);
+  // Forwarded proposals come last. A leader that was paused first learns of its successor, and then passes them on.
+  const auto is_forwarded = [](const Input& input) {
+    const auto* received = std::get_if<Receive>(&input);
+    return received && received->message.type == MessageType::kProp;
+  };
+  if (const auto first = std::ranges::find_if(drained_, is_forwarded); !std::all_of(first, drained_.end(), is_forwarded))
+    std::stable_partition(first, drained_.end(), std::not_fn(is_forwarded));
   for (Input& input : drained_) {
     if (stopped_) {
       // After a stop, only proposals expect an answer.

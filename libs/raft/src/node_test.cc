@@ -89,6 +89,24 @@ TEST_CASE("node: proposals wait for a leader and go in as one append, in both st
   }
 }
 
+TEST_CASE("node: a leader that wakes up deposed passes on the proposals that waited for it") {
+  Owner owner(true);
+  Node node(bootstrapped(owner), owner, true, 1 << 20);
+  owner.node = &node;
+  while (node.step()) {
+  }
+  node.campaign();
+  while (node.step()) {
+  }
+  REQUIRE(node.raw().soft_state().role == Role::kLeader);
+  CHECK(node.receive({.type = MessageType::kProp, .from = 3, .entries = proposal(0, "forwarded").entries}));
+  CHECK(node.receive({.type = MessageType::kHeartbeat, .from = 2, .term = 5}));
+  node.step();
+  REQUIRE(!owner.sent.empty());
+  CHECK(owner.sent.back().type == MessageType::kProp);
+  CHECK(owner.sent.back().to == 2);
+}
+
 TEST_CASE("node: a proposal that waits too long is refused, and the bound holds while it waits") {
   Owner owner(true);
   Node node(bootstrapped(owner), owner, true, 1000);
