@@ -99,7 +99,7 @@ class Client:
     def reported(self, kind, request, answer):
         """The key, event and value of each write, in order."""
         if kind == "put":
-            value = answer["prev_kv"]["value"] if request.get("ignore_value") else request["value"]
+            value = answer.get("prev_kv", {}).get("value", "") if request.get("ignore_value") else request["value"]
             yield text(request["key"]), "put", text(value)
         elif kind == "delete_range":
             yield from ((text(kv["key"]), "delete", None) for kv in answer.get("prev_kvs", []))
