@@ -201,9 +201,14 @@ def round_trip():
             batch.append((key, value))
             size, total = size + len(value), total + len(value)
         source.fill(batch)
-        save("many-get.json", *source.command("get", "", "--prefix", "-wjson"))
         source.end()
     save("many-export.json", BIN / "mvccdump", "export", "many")
+    # `get` itself would need several times the size of its response in memory.
+    with open("many-get.json", "w") as response:
+        for number, (key, value) in enumerate(random_pairs()):
+            response.write("," if number else '{"header":{},"kvs":[')
+            response.write(json.dumps({"key": encoded(key), "value": encoded(value)}))
+        response.write("]}\n")
     wanted = digest(random_pairs())
     for file in ("many-export.json", "many-get.json"):
         with Store(f"{file}.etcd") as target:
