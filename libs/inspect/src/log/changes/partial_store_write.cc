@@ -78,6 +78,14 @@ void PartialStore::put(const Step& step, const char* doubt) {
   State& state = state_of(write.key);
   State next{state.numbers.after(write, step.revision), state.value};
   if (!write.ignore_value) next.value = LoggedValue{in_.log.position_of(write.value), write.value.size()};
+  // If the same transaction has deleted the key before, the value that it keeps is empty.
+  const auto deletes_it = [&](const Step& other) {
+    return &other < &step && other.what == kOpDelete && read_range(other.body, true).includes(write.key);
+  };
+  if (write.ignore_value && state.numbers.exists() != Answer::kYes && std::ranges::any_of(request_.steps, deletes_it)) {
+    next.value = std::monostate();
+    if (state.numbers.exists() == Answer::kNo) next.value = LoggedValue();
+  }
 
   Change change{.key = write.key, .existed = state.numbers.exists() == Answer::kYes, .executed = doubt == nullptr};
   if (report_ && in_.keys.matches(write.key)) change.value = value_of(next);
