@@ -35,7 +35,7 @@ class CorruptRows(AnyRestore):
     costs_history = True
     causes = {"member-damaged": "", "no-intact-database": ""}
     effects = ("repair-running", *CUT_OFF)
-    advice = "write the keys again|short outage"
+    advice = "write the keys again|short outage|repairs itself"
 
     def inflict(self):
         world, rng = self.world, self.rng
@@ -219,6 +219,8 @@ class CorruptRows(AnyRestore):
             eventually(lambda: all("write the keys again" not in finding.what for finding in operator.look()))
         elif "short outage" in said:
             self.recover(operator)
+        elif "Only old revisions" not in said:
+            eventually(self.is_over, seconds=60)
         return self
 
     def recover(self, operator):
