@@ -70,6 +70,14 @@ TEST_CASE_FIXTURE(FullAdmission, "admission: a slow cluster widens the window, b
   CHECK(admission.window_bytes(now) == kMiB);
 }
 
+TEST_CASE_FIXTURE(FullAdmission, "admission: one write that waited for a commit does not widen the window") {
+  admission.release(first, /*applied=*/false, now);
+  apply(100, 260);
+  CHECK(admission.window_bytes(now) == kMiB);
+  apply(100, 260);
+  CHECK(admission.window_bytes(now) / kMiB == 8);
+}
+
 TEST_CASE_FIXTURE(FullAdmission, "admission: small writes pass a full window, but not their own connection's queue") {
   enqueue(1, kMiB);
   enqueue(1, 10);
