@@ -26,7 +26,7 @@ ROOMS = {
     "backend": {"base"},
     "mvcc": {"base", "backend"},
     "exchange": {"base", "backend", "bolt", "mvcc"},
-    "repair": {"base", "raft", "wal", "backend"},
+    "repair": {"base", "raft", "proto", "wal", "backend"},
     "kubernetes": {"base", "proto"},
     "inspect": {"base", "raft", "proto", "wal", "bolt", "backend", "mvcc", "exchange", "repair", "kubernetes", "auth"},
     "recovery": {"base", "config", "raft", "proto", "wal", "bolt", "backend", "mvcc", "exchange", "repair", "inspect", "state"},
