@@ -64,8 +64,8 @@ TEST_CASE_FIXTURE(FullAdmission, "admission: a slow cluster widens the window, b
   admission.release(small.value_or(first), /*applied=*/true, now);
   CHECK(admission.window_bytes(now) == kMiB);
   admission.release(first, /*applied=*/false, now);
-  apply(100, 510);
-  CHECK(admission.window_bytes(now) / kMiB == 16);
+  apply(100, 1010);
+  CHECK(admission.window_bytes(now) / kMiB == 32);
   apply(100, 2);
   CHECK(admission.window_bytes(now) == kMiB);
 }

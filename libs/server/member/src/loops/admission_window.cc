@@ -17,7 +17,7 @@ constexpr base::Duration kMaxUnloadedLatency = std::chrono::seconds(2);
 /// Each measurement under load leaves the cluster idle for about half a horizon.
 constexpr int kHorizonsBetweenMeasurements = 8;
 /// A longer latency counts at once, because measuring it again would keep the other writes waiting too long.
-constexpr base::Duration kMaxCommitWait = std::chrono::milliseconds(400);
+constexpr base::Duration kMaxCommitWait = std::chrono::seconds(1);
 constexpr base::Instant kNever{};
 
 }  // namespace
@@ -29,8 +29,8 @@ void AdmissionWindow::on_applied(std::uint64_t cost, std::uint64_t ahead, base::
   if (ahead >= kNearlyEmptyBytes) return;
   const FractionalSeconds transfer(static_cast<double>(ahead + cost) / kMinThroughput);
   const base::Duration without_transfer = latency - std::chrono::duration_cast<base::Duration>(transfer);
-  // The write may have waited for a commit of the database. So a small rise counts only if the next write shows it too.
-  if (kLatenciesPerHorizon * without_transfer > horizon() && without_transfer < kMaxCommitWait &&
+  // The write may have waited for a commit of the database. So a steep rise counts only if the next write shows it too.
+  if (kLatenciesPerHorizon * without_transfer > 2 * horizon() && without_transfer < kMaxCommitWait &&
       std::exchange(measured_at_, kNever) != kNever)
     return;
   unloaded_latency_ = std::clamp(without_transfer, unloaded_latency_, kMaxUnloadedLatency);
