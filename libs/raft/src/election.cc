@@ -154,7 +154,7 @@ void Raft::cast_vote(NodeId candidate) {
 
 // A candidate cannot know how slow the voters' disks are. Each of them answers the vote request before the next pre-vote.
 void Raft::count_late_vote(const Message& m) {
-  ETCDPP_ASSERT(vote_ == id_ && m.term == term_, "a late vote belongs to this node's own election");
+  ETCDPP_ASSERT(m.term == term_, "a late vote belongs to the current term");
   Tracker::Votes pre_votes = tracker_.reset_votes(*std::move(open_election_));
   const bool won = poll(m.from, m.type, !m.reject).result == VoteResult::kWon;
   open_election_ = tracker_.reset_votes(std::move(pre_votes));
