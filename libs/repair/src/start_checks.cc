@@ -82,6 +82,14 @@ base::Result<wal::Start> StartChecks::find_wal_start(raft::Index applied) const 
   if (start.error().code == wal::Errc::kSliceOutOfRange) {
     const auto newest = wal::newest_snapshot(env_, paths_.wal_dir());
     if (!newest || newest->index <= applied) return start;
+    if (applied != 0)
+      return files_mismatch(
+          fmt::format(
+              "the WAL in {0} continues after index {1}, but the database in {2} has applied only index {3}, and "
+              "{2}/{4} is missing: it is the database that another member had sent ({5})",
+              paths_.wal_dir(), newest->index, paths_.own_dir(), applied, backend::received_file(newest->index),
+              start.error().cause()),
+          "Put this file back, or replace this member with `etcdppctl member replace`");
   } else if (start.error().code != wal::Errc::kSnapshotNotFound) {
     return start;
   }
