@@ -22,6 +22,7 @@ TEST_CASE("status map: every error of the server has a text and a code of its ow
     CHECK(!status.ok());
     // Clients know other texts for what the log and the peers call a fault of the membership.
     if (text.starts_with("membership: ")) CHECK(status.message.starts_with("etcdserver: "));
+    else if (error == server::Errc::kAnswerUnreadable) CHECK(status.message == text + ": context is for the log");
     else CHECK(status.message == text);
     ++known;
   }
@@ -42,7 +43,9 @@ TEST_CASE("status map: what clients match on") {
   is(server::Errc::kTooManyRequests, StatusCode::kUnknown, "etcdserver: too many requests");
   is(server::Errc::kNoSpace, StatusCode::kResourceExhausted, "etcdserver: mvcc: database space exceeded");
   is(server::Errc::kContextDeadline, StatusCode::kDeadlineExceeded, "context deadline exceeded");
-  is(base::errno_error(5, "disk"), StatusCode::kUnknown, "Input/output error: disk");
+  is(base::errno_error(EMFILE, "disk"), StatusCode::kUnknown, "Too many open files: disk");
+  is(base::errno_error(EIO, "disk"), StatusCode::kUnavailable,
+     "etcdpp: the database of this member is corrupt; ask another member: disk");
 }
 
 TEST_CASE("interceptors: UTF-8 as Go judges it") {
