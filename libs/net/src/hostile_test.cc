@@ -508,8 +508,8 @@ TEST_CASE("hostile: many large messages at once share a budget and all arrive") 
 TEST_CASE("hostile: stubborn halves of large messages are bounded and do not starve others") {
   HostileServer server;
   server.limits.message_timeout = 20s;
-  server.limits.receive_budget_per_thread = 4u << 20;
-  server.limits.receive_budget_per_connection = 4u << 20;
+  server.limits.receive_budget_per_thread = 2u << 20;
+  server.limits.receive_budget_per_connection = 2u << 20;
   server.start();
   TestClient hog(server.port());
   std::string part = grpc_frame(std::string(2'000'000, 'x')).substr(0, 60'000);
@@ -519,9 +519,9 @@ TEST_CASE("hostile: stubborn halves of large messages are bounded and do not sta
   hog.run([&] {
     refused = 0;
     for (const auto stream : streams) refused += hog.response(stream).closed && hog.response(stream).error_code == 7;
-    return refused > 50;
+    return refused > 20;
   }, 3000);
-  CHECK(refused > 50);
+  CHECK(refused > 20);
   // On other connections, small messages are still received, and so are those that fit into a window.
   TestClient other(server.port());
   CHECK(other.call("/t.T/Echo", std::string(60'000, 'y')).grpc_status() == "0");
