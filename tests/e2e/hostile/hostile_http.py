@@ -4,7 +4,7 @@
 usage: hostile_http.py <etcdppctl> <etcdppd> [--only WORD] [--seconds N] [--runs N] [--tls]
 
 Each attack runs for a moment against a member of its own. What must hold: the member lives, its memory stays within 100 MB of what
-it takes idle, and the honest client gets its answers. Its longest wait is printed, and bench/time_limits judges it.
+it takes idle (135 MB for half messages), and the honest client gets its answers. Its longest wait is printed, and bench/time_limits judges it.
 """
 
 import argparse
@@ -28,6 +28,8 @@ from over_tls import Member, secured
 
 MOST_GROWTH_MB = 100  # the median of several runs
 MOST_GROWTH_MB_ONCE = 130
+# The member holds the first window of 1,280 large requests, because an honest burst looks the same at first.
+EXTRA_GROWTH_MB = {"half_messages": 35}
 MOST_KEPT_MB = 60
 SECONDS_TO_GIVE_BACK = 30
 LONGEST_WAIT = 1.0
@@ -282,7 +284,7 @@ def attack(server, how, seconds, idle_mb):
         member.end()
     check(f"{name}: the honest client got its answers", times)
     program = server.process.args[0]
-    check_memory(f"{name}: memory", peak - idle_mb < MOST_GROWTH_MB_ONCE, f"{idle_mb} MB idle, {peak} MB at most", program)
+    check_memory(f"{name}: memory", peak - idle_mb < MOST_GROWTH_MB_ONCE + EXTRA_GROWTH_MB.get(how.__name__, 0), f"{idle_mb} MB idle, {peak} MB at most", program)
     deadline = time.monotonic() + (0 if member.sanitized(program) else SECONDS_TO_GIVE_BACK)
     while rss_mb(server) > idle_mb + MOST_KEPT_MB and time.monotonic() < deadline:
         time.sleep(0.05)
@@ -343,7 +345,7 @@ def main():
         figures = [attack(server, how, options.seconds, idle) for _ in range(options.runs)]
         growth, kept, wait = (statistics.median(column) for column in zip(*figures))
         print(f"{how.__name__}: {growth:.0f} MB over idle, {kept:.0f} MB afterwards", flush=True)
-        check(f"{how.__name__}: memory in most runs", growth < MOST_GROWTH_MB or options.runs < 3 or sanitized(server), growth)
+        check(f"{how.__name__}: memory in most runs", growth < MOST_GROWTH_MB + EXTRA_GROWTH_MB.get(how.__name__, 0) or options.runs < 3 or sanitized(server), growth)
         member.check_time(f"the longest wait beside {how.__name__}", wait, LONGEST_WAIT)
         check(f"{how.__name__}: the member ends by the signal", server.end() == -15, server.log()[-1000:])
     if options.only in descriptors.__name__:

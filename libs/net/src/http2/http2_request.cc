@@ -105,7 +105,8 @@ void Http2Request::give_window_back(std::size_t bytes) {
   if (!waiting()) return session_.consume(stream_id_, bytes);
   window_owed_ += bytes;
   thread_.waiting_bytes += bytes;
-  if (thread_.waiting_bytes > session_.receive_share().max_waiting_bytes()) {
+  // A body that grows by appending takes up to twice its size.
+  if (2 * thread_.waiting_bytes > session_.receive_share().max_waiting_bytes()) {
     stop_receiving();
     session_.reset(stream_id_, NGHTTP2_REFUSED_STREAM);
   }

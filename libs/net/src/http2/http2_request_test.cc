@@ -330,8 +330,8 @@ TEST_CASE("http2: half bodies share the memory for half messages with everybody,
   }
   // 400 clients have sent 50 kB each.
   CHECK(fixture.thread.receive_budget(fixture.limits).used() <= std::max<std::size_t>(300'000, fixture.limits.max_http1_body));
-  CHECK(fixture.thread.waiting_bytes <= 5 * 300'000 + 50'000);
-  CHECK(refused >= 365);
+  CHECK(fixture.thread.waiting_bytes <= 300'000 * 5 / 2 + 50'000);
+  CHECK(refused >= 380);
   CHECK(fixture.asked == 0);
   // While the server reads nothing, no client is to blame.
   const std::size_t waiting = fixture.thread.waiting_bytes;
@@ -343,7 +343,7 @@ TEST_CASE("http2: half bodies share the memory for half messages with everybody,
   fixture.io.resume_reading();
   CHECK(fixture.thread.waiting_bytes == waiting);
   // The one that holds the memory does not continue, so the next one gets it.
-  for (int i = 0; i < 64; ++i) {
+  for (int i = 0; i < 34; ++i) {
     fixture.clock.advance(fixture.limits.stalled_message_timeout);
     fixture.io.step({});
   }
