@@ -141,7 +141,7 @@ def check_log(members):
     members.stop("m2", kill=True)
     large = {"key": encoded("/bulk/1"), "value": encoded("v" * 1_000_000)}
     with ExitStack() as stack:
-        for _ in range(6):
+        for _ in range(56):  # more than the widest window
             stack.enter_context(NamedClient(m1, "127.0.0.85", headers={"Grpc-Timeout": "2S"})).repeat("kv/put", large)
         wait_until("writes wait", lambda: metric(m1, "etcdpp_admission_queued_writes") > 0)
         await_reading(
