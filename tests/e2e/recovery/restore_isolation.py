@@ -59,10 +59,10 @@ def beside_survivors(members):
     before = list(map(state_of, survivors))
 
     commands = restore_first(members, archive, "--latest")
-    # Without pre-vote, a single vote request that gets through raises the recipient's term.
+    # The restore has recorded a vote, so m1 asks for pre-votes first. If they were granted, the terms would rise.
     restored = members.start("m1", {"--pre-vote": "false"})
     members.await_line("m2", "cluster ID mismatch")
-    wait_until("m1 campaigns", lambda: restored.log().count("became candidate") >= 3, detail=restored.log)
+    wait_until("m1 campaigns", lambda: restored.log().count("starting a new election") >= 3, detail=restored.log)
     check_equal("the majority is unchanged", list(map(state_of, survivors)), before)
     wait_until("it serves a linearizable read", lambda: survivors[0].ctl("get", "later")[0] == 0)
 
