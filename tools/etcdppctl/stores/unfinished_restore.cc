@@ -82,7 +82,7 @@ base::Result<std::optional<UnfinishedRestore>> find_unfinished_restore(PastSourc
                                                                        const recovery::RestoreOptions& options,
                                                                        TermWish wish, const std::string& scratch,
                                                                        base::ProgressBar& progress) {
-  const std::optional<UnfinishedRestore> none;
+  std::optional<UnfinishedRestore> none;
   ETCDPP_ASSIGN(const recovery::NewMember member, recovery::new_member(options.member, options.resolve));
   archive::Catalog* const unfinished = timeline_without(sources, member, wish);
   if (unfinished == nullptr) return none;

@@ -119,8 +119,9 @@ void AuthPeriods::judge_changes() {
     if (period.end == End::kEnable) period.changes = Answer::kNo;
   if (!users_) return;
   std::set<std::string_view> changed_later;
-  for (std::size_t i = stored_; i-- > 0 && periods_[i].end != End::kGap;) {
+  for (std::size_t i = stored_; i-- > 0;) {
     Period& period = periods_[i];
+    if (period.end == End::kGap) break;
     const bool sets_password = period.end == End::kUserAdd || period.end == End::kPassword;
     if (!sets_password && period.end != End::kUserDelete) continue;
     if (sets_password && !period.hash.empty() && !changed_later.contains(period.user)) {
