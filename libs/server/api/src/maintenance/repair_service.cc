@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <functional>
 #include <memory>
 #include <utility>
 
@@ -29,6 +30,15 @@ PeerHashes hashes_of_voters(const PeerAnswers& answers, const std::vector<raft::
   for (const auto& [id, answer] : answers)
     if (const auto hash = read_hash(answer); hash && std::ranges::count(voters, id) != 0) hashes[id] = *hash;
   return hashes;
+}
+
+/// Asks the other members for their hashes at `revision`, and calls `then` in `home`.
+void ask_for_hashes(PeerNetwork& network, const KeyHasher& hasher, std::int64_t revision, net::Executor& home,
+                    std::function<void(const PeerAnswers&)> then) {
+  network.ask_others(hash_question(revision), std::max(kMinHashPatience, hasher.patience()),
+                     [&home, then = std::move(then)](PeerAnswers answers) mutable {
+                       home.post([then = std::move(then), answers = std::move(answers)] { then(answers); });
+                     });
 }
 
 }  // namespace
@@ -99,10 +109,7 @@ void RepairService::ask_for_positions(const InquiryPtr& inquiry) {
     }
     ask_for_common_revision(inquiry);
   };
-  network_.ask_others(hash_question(0), std::max(kMinHashPatience, hasher_.patience()),
-                      [&home = inquiry->home, note = std::move(note)](PeerAnswers answers) mutable {
-                        home.post([note = std::move(note), answers = std::move(answers)] { note(answers); });
-                      });
+  ask_for_hashes(network_, hasher_, 0, inquiry->home, std::move(note));
 }
 
 void RepairService::ask_for_common_revision(const InquiryPtr& inquiry) {
@@ -115,10 +122,7 @@ void RepairService::ask_for_common_revision(const InquiryPtr& inquiry) {
     inquiry->dispute.common = hashes_of_voters(answers, cluster_.facts()->membership.conf_state().voters);
     hash_own_keys(inquiry);
   };
-  network_.ask_others(hash_question(dispute.revision), std::max(kMinHashPatience, hasher_.patience()),
-                      [&home = inquiry->home, note = std::move(note)](PeerAnswers answers) mutable {
-                        home.post([note = std::move(note), answers = std::move(answers)] { note(answers); });
-                      });
+  ask_for_hashes(network_, hasher_, dispute.revision, inquiry->home, std::move(note));
 }
 
 void RepairService::hash_own_keys(const InquiryPtr& inquiry) {

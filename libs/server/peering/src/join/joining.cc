@@ -207,9 +207,10 @@ base::Result<std::optional<Joining>> ask_cluster(const config::Config& config, s
                                                       "the cluster first, or correct --initial-cluster. If the cluster has never run, start with --initial-cluster-state=new",
                                                       fmt::join(urls, ", ")));
   ETCDPP_ASSIGN(const MemberRecord self, when_names_resolve(logger, [&](const auto& resolve) { return find_self(config, flags, *cluster, resolve); }));
-  if (config.shadow && self.is_learner && has_run(config, *cluster, self))
+  const bool ran_before = has_run(config, *cluster, self);
+  if (config.shadow && self.is_learner && ran_before)
     return base::Error(Errc::kCannotJoin, "this shadow has run before, and its data directory is not here").with_next_step(way_to_replace_shadow(config));
-  if (has_run(config, *cluster, self))
+  if (ran_before)
     return base::Error(Errc::kCannotJoin, fmt::format("member {0:x} has already been running as \"{1}\", and its data directory is not here. Without it, the member would not "
                                                       "know what it has promised to the others. Give back the directory, or replace the member with "
                                                       "`etcdppctl member replace {0:x}`", self.id, self.name));
