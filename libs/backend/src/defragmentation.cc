@@ -50,7 +50,7 @@ base::Result<bool> Defragmentation::step(const Database& from, std::size_t slice
   deleted_.clear();
   ETCDPP_ASSIGN(const bool complete, copy_rows(source, out, budget));
   if (complete) {
-    // The copy gets a new sum of its checksums, which would hide a loss for ever.
+    // The copy computes its own row_sum, so rows that the source has lost can only be noticed here.
     ETCDPP_TRY(source.check_nothing_is_missing(source_checksums_));
     ETCDPP_TRY(copy_small(source, out));
     ETCDPP_TRY(environment_->set_lazy_meta(false));

@@ -128,7 +128,7 @@ void warn_if_below(const HighWaterMark& mark, const recovery::RestoreOptions& op
 Outcome<PastReport> restore_past(const Session& session, PastSources& sources, const PastWish& wish, HighWaterMark& mark, recovery::RestoreOptions options, ScratchDirectory& scratch,
                                  base::ProgressBar& progress) {
   if (const auto unpacked = sources.unpack_snapshots(scratch.path(), progress); !unpacked) return failed_offline(unpacked.error());
-  // The rows keep a file in `scratch` open, so these options must not outlive it.
+  // This opens a file in `scratch` for `options.rows`. `options` is a copy, so the file is closed on return.
   auto found = find_past_state(sources, wish, options.rows, scratch.path(), options.clock, progress);
   if (!found) return failed_offline(found.error());
   PastReport& report = *found;

@@ -73,8 +73,8 @@ struct RowLookup {
 /// transaction sees. Keep a transaction only for a slice of work of about 1 ms, and never while waiting.
 /// Memory: a large row consists of parts. get_row() joins them, and keeps the result until the transaction ends or
 /// forget_joined() is called.
-/// Errors: kCorrupt if a checksum is wrong, with file, bucket and row. Nothing is returned then. Other rows can
-/// still be read.
+/// Errors: kCorrupt if the checksum of a row is wrong. The message names the file, the bucket and the row. Other rows
+/// can still be read.
 class ReadTransaction {
  public:
   ReadTransaction(ReadTransaction&& other) noexcept;

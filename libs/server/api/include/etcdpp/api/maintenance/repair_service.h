@@ -13,11 +13,11 @@ class RepairMonitor;
 
 /// etcdpp.Repair, which etcd does not have. Its requests are empty.
 ///
-/// Refill is behind `etcdppctl member repair`: the member compares its keys with those of the others, and has itself
+/// `etcdppctl member repair` calls Refill. The member compares its keys with those of the others, and has itself
 /// refilled only if a majority of the voters agrees against it (peering/key_dispute.h). The metadata `member-id` must
 /// name this member. The response is empty. A refusal is FAILED_PRECONDITION, with the reason.
 ///
-/// CorruptKeys is behind `etcdppctl status`. Its response is a RangeResponse with the fields of CorruptKeys
+/// `etcdppctl status` calls CorruptKeys. Its response is a RangeResponse with the fields of CorruptKeys
 /// (peering/corrupt_keys.h): `kvs` has the key and the `mod_revision` of each row, and `version` 1 for a current value;
 /// `count` is the number of rows, and `header.revision` the compaction. It is NOT_FOUND if the database is not known to
 /// be corrupt, and UNAVAILABLE while the member is still examining it.

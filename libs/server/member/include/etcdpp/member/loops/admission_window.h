@@ -38,8 +38,8 @@ class AdmissionWindow {
 
   // Until the first write, the cluster counts as slow, because too small a window is the greater harm.
   base::Duration unloaded_latency_ = std::chrono::milliseconds(250);
-  base::Instant measured_at_{};
-  double applied_ = 0;  // in bytes, as of applied_at_; it decays with a time constant of two horizons
+  base::Instant measured_at_{};  // zero at first, and while a steep rise waits for a second measurement
+  double applied_ = 0;           // in bytes, as of applied_at_; it decays with a time constant of two horizons
   base::Instant applied_at_{};
 };
 
