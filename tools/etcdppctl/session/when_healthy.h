@@ -19,4 +19,13 @@ auto when_healthy(const Change& change) {
   }
 }
 
+/// The same for adding a member. Its ID comes from its peer URLs and the current second, and a removed ID is refused.
+template <typename Add>
+auto add_when_healthy(const Add& add) {
+  auto added = when_healthy(add);
+  if (added || !client::description(added.error()).contains("member not found")) return added;
+  std::this_thread::sleep_for(std::chrono::seconds(1));
+  return when_healthy(add);
+}
+
 }  // namespace etcdpp::ctl

@@ -24,7 +24,7 @@ Outcome<pb::MemberAddResponse> add_again(client::Client& client, const Session& 
   pb::MemberAddRequest request;
   *request.mutable_peerurls() = lost.peerurls();
   request.set_islearner(lost.islearner());
-  auto added = when_healthy([&] { return client.member_add(request, session.short_call()); });
+  auto added = add_when_healthy([&] { return client.member_add(request, session.short_call()); });
   if (added) return std::move(*added);
   base::ShellCommand command = report.command(lost.id()).word("member").word("add").flag("--peer-urls", urls_text(lost));
   if (lost.islearner()) command.word("--learner");

@@ -221,7 +221,7 @@ Outcome<std::uint64_t> add_shadow_as_learner(const Session& session, client::Cli
   etcdserverpb::MemberAddRequest request;
   request.set_islearner(true);
   for (const config::Url& url : shadow.peer_urls) request.add_peerurls(url.text());
-  const auto added = when_healthy([&] { return voter.member_add(request, session.short_call()); });
+  const auto added = add_when_healthy([&] { return voter.member_add(request, session.short_call()); });
   if (added) return added->member().id();
   if (client::description(added.error()).contains("too many learner")) return fail(kError, kNoPlaceForLearner);
   return failed(added.error());
