@@ -197,7 +197,9 @@ base::Result<bool> RowCursor::seek(base::BytesView first) {
       return environment.error(rc, "cursor");
     cursor_ = cursor;
     path_ = std::make_unique<PathCheck>(environment, transaction_.reader_->transaction, "key");
+    ahead_ = std::make_unique<base::ReadAhead>(environment.read_ahead());
   }
+  ahead_->reset();
   ETCDPP_TRY(path_->to(first));
   checked_leaf_ = 0;
   join_->give_up();
@@ -266,6 +268,7 @@ base::Result<bool> RowCursor::to_item(int operation, base::BytesView first) {
   }
   if (operation == MDB_NEXT && as_view(key) <= item_.key)
     return base::Error(Errc::kCorrupt, environment.path() + environment.place(key.mv_data) + ": row " + base::hex(as_view(key)) + " is not above the previous row");
+  if (environment.map().contains(stored.mv_data)) ahead_->note(environment.map().offset_of(stored.mv_data), key.mv_size + stored.mv_size);
   if (!environment.has_value(as_view(key), as_view(stored))) return bad_row(environment, "key", as_view(key), key.mv_data);
   item_ = {as_view(key), as_view(stored)};
   return true;

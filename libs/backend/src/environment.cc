@@ -29,9 +29,7 @@ bool is_out_of_space(int code) {
 
 bool larger_than_memory(const std::string& path) {
   struct stat st;
-  if (::stat(path.c_str(), &st) != 0) return false;
-  const long pages = ::sysconf(_SC_PHYS_PAGES);
-  return pages > 0 && st.st_size / static_cast<off_t>(kernel_page_size()) > pages;
+  return ::stat(path.c_str(), &st) == 0 && !base::fits_in_memory(static_cast<std::uint64_t>(st.st_size));
 }
 
 // LMDB maps its lock file without giving it blocks, so a full disk would end the process with SIGBUS. If the file was
@@ -221,6 +219,14 @@ std::uint64_t Environment::allocated_bytes() const {
   MDB_stat stat;
   if (mdb_env_info(env_, &info) != 0 || mdb_env_stat(env_, &stat) != 0) return 0;
   return (static_cast<std::uint64_t>(info.me_last_pgno) + 1) * stat.ms_psize;
+}
+
+base::ReadAhead Environment::read_ahead() const {
+  // The scans of a running member work in short slices, and share the disk with the WAL.
+  constexpr std::uint64_t kAfterBytes = 16u << 10, kBlocksAhead = 2;
+  int file = -1;
+  mdb_env_get_fd(env_, &file);
+  return {file, kAfterBytes, kBlocksAhead};
 }
 
 bool Environment::has_pages(std::uint64_t first, std::uint64_t count) const {

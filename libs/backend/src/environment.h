@@ -12,6 +12,7 @@
 
 #include <etcdpp/backend/errc.h>
 #include <etcdpp/base/guarded.h>
+#include <etcdpp/base/read_ahead.h>
 #include <etcdpp/base/result.h>
 
 #include "mapped_file.h"
@@ -68,6 +69,8 @@ class Environment {
   MDB_dbi small_tree() const { return small_tree_; }
   MDB_dbi own_tree() const { return own_tree_; }
   std::uint64_t allocated_bytes() const;
+  /// For one scan through the map.
+  base::ReadAhead read_ahead() const;
   /// Whether a commit has allocated these pages, none is a meta page, and the disk delivers them. Any other access to the
   /// map could end the process.
   bool has_pages(std::uint64_t first, std::uint64_t count = 1) const;

@@ -1,8 +1,13 @@
 #include "open_database.h"
 
+#include <algorithm>
+#include <chrono>
+
 #include <etcdpp/backend/database_file.h>
 #include <etcdpp/backend/page_reader.h>
+#include <etcdpp/base/human_bytes.h>
 
+#include "page_view.h"
 #include "row_format.h"
 #include "row_parts.h"
 #include "row_sum.h"
@@ -87,9 +92,42 @@ class RowFeed {
   base::Result<> fine_;
 };
 
+// Logs how far a verification has come, if it takes long.
+class VerificationProgress {
+ public:
+  VerificationProgress(const Options& options, const PageReader& pages) : options_(options), pages_(pages) {}
+
+  void add(std::uint64_t bytes) {
+    read_ += bytes;
+    if (read_ < look_at_) return;
+    look_at_ = read_ + kLookEachBytes;
+    const base::Instant now = options_.clock->now();
+    if (now - logged_at_ < kLogEach) return;
+    logged_at_ = now;
+    const std::uint64_t total = pages_.pages() * pages_.page_size();
+    options_.logger->info("verifying the database and building the key index",
+                          {{"path", pages_.path()},
+                           {"read", base::human_bytes(read_)},
+                           {"db-size", base::human_bytes(total)},
+                           {"percent", std::min<std::uint64_t>(99, read_ * 100 / total)}});
+  }
+
+ private:
+  static constexpr std::uint64_t kLookEachBytes = 256u << 10;
+  static constexpr base::Duration kLogEach = std::chrono::seconds(2);
+
+  const Options& options_;
+  const PageReader& pages_;
+  std::uint64_t read_ = 0;
+  std::uint64_t look_at_ = kLookEachBytes;
+  base::Instant logged_at_ = options_.clock->now();
+};
+
 base::Result<> verify(const Options& options, const std::string& path, RowFeed* rows, RowSum& sum) {
   ETCDPP_ASSIGN(const auto pages, PageReader::open(*options.env, path));
+  VerificationProgress progress(options, *pages);
   const auto visit = [&](std::string_view tree, std::uint64_t page, base::BytesView key, base::BytesView stored) {
+    progress.add(PageView::node_size(key.size(), stored.size()));
     sum.add(tree, key, stored);
     if (rows && tree == "key") rows->take(page, key, stored);
   };

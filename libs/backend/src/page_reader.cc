@@ -193,19 +193,23 @@ base::Result<base::Bytes> PageReader::read_overflow(std::uint64_t number, std::u
   page_count = overflow_pages(size, page_size_);
   if (number < 2 || number > meta_.last_page || page_count > meta_.last_page - number + 1)
     return damaged(number, "is not a page of the database");
-  char head[kPageHead];
-  ETCDPP_ASSIGN(std::size_t got, file_->read_at(number * page_size_, head, sizeof head));
-  if (got != sizeof head) return damaged(number, "is beyond the end of the file, which has been truncated");
-  if (const char* wrong = check_overflow_head(head, number, page_count)) return damaged(number, wrong);
-  page_count = owned_pages(head);
+  const auto truncated = [&] { return damaged(number, "is beyond the end of the file, which has been truncated"); };
+  // Most values fit into their first page, and need only this read.
+  base::Bytes out(std::min(kPageHead + size, page_size_), '\0');
+  ETCDPP_ASSIGN(std::size_t got, file_->read_at(number * page_size_, out.data(), out.size()));
+  if (got != out.size()) return truncated();
+  if (const char* wrong = check_overflow_head(out.data(), number, page_count)) return damaged(number, wrong);
+  page_count = owned_pages(out.data());
   if (page_count > meta_.last_page - number + 1) return damaged(number, "claims pages that are not its own");
+  out.erase(0, kPageHead);
+  const std::size_t first = out.size();
+  if (first == size) return out;
   // The file only claims this size. Memory is allocated only if the file is really that long.
   ETCDPP_ASSIGN(const std::uint64_t file_size, file_->size());
-  if (number * page_size_ + kPageHead + size > file_size)
-    return damaged(number, "is beyond the end of the file, which has been truncated");
-  base::Bytes out(size, '\0');
-  ETCDPP_ASSIGN(got, file_->read_at(number * page_size_ + kPageHead, out.data(), out.size()));
-  if (got != out.size()) return damaged(number, "is beyond the end of the file, which has been truncated");
+  if (number * page_size_ + kPageHead + size > file_size) return truncated();
+  out.resize(size);
+  ETCDPP_ASSIGN(got, file_->read_at((number + 1) * page_size_, out.data() + first, size - first));
+  if (got != size - first) return truncated();
   return out;
 }
 

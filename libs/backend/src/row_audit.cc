@@ -24,9 +24,11 @@ base::Result<> visit_stored_rows(const Environment& environment, MDB_txn* transa
                                  const std::function<bool()>& proceed,
                                  const std::function<void(base::BytesView key, base::BytesView stored)>& visit) {
   PathCheck path(environment, transaction, tree);
+  base::ReadAhead ahead = environment.read_ahead();
   ETCDPP_TRY(path.to_first());
   while (!proceed || proceed()) {
     const PageView& leaf = path.leaf();
+    ahead.note(leaf.number() * leaf.bytes().size(), leaf.bytes().size());
     if (!leaf.keys_ascend()) return damaged_page(environment, leaf.number(), "has keys out of order");
     for (std::size_t i = 0; i < leaf.count(); ++i) {
       ETCDPP_ASSIGN(const base::BytesView stored, mapped_value(environment, leaf, i));

@@ -10,9 +10,12 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
+#include <mutex>
 
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/error_category.h>
+#include <etcdpp/base/guarded.h>
+#include <etcdpp/base/read_ahead.h>
 
 #include "access.h"
 
@@ -49,7 +52,7 @@ int remove_entry(int parent, const char* name) {
 
 class PosixFile final : public File {
  public:
-  PosixFile(std::string path, int fd) : path_(std::move(path)), fd_(fd) {}
+  PosixFile(std::string path, int fd) : path_(std::move(path)), fd_(fd), ahead_(fd, kReadAheadAfterBytes, kBlocksAhead) {}
   PosixFile(const PosixFile&) = delete;
   PosixFile& operator=(const PosixFile&) = delete;
   ~PosixFile() override { ::close(fd_); }
@@ -65,7 +68,12 @@ class PosixFile final : public File {
   Result<std::size_t> read_at(std::uint64_t offset, char* out, std::size_t length) override {
     std::size_t done = 0;
     while (done < length) {
-      const ssize_t n = ::pread(fd_, out + done, length - done, static_cast<off_t>(offset + done));
+      const std::size_t piece = std::min<std::size_t>(length - done, kBlocksAhead * ReadAhead::kBlockBytes / 2);
+      {
+        const std::lock_guard lock(ahead_mutex_);
+        ahead_.note(offset + done, piece);
+      }
+      const ssize_t n = ::pread(fd_, out + done, piece, static_cast<off_t>(offset + done));
       if (n < 0) {
         if (errno == EINTR) continue;
         return fail("pread");
@@ -140,6 +148,8 @@ class PosixFile final : public File {
   }
 
   Result<> drop_cache() override {
+    const std::lock_guard lock(ahead_mutex_);
+    ahead_.reset();
     const int rc = ::posix_fadvise(fd_, 0, 0, POSIX_FADV_DONTNEED);
     if (rc != 0) return errno_error(rc, path_ + ": posix_fadvise");
     return {};
@@ -162,8 +172,14 @@ class PosixFile final : public File {
     return {};
   }
 
+  // A reader that looks up a few rows does not get this far.
+  static constexpr std::uint64_t kReadAheadAfterBytes = 256u << 10;
+  static constexpr std::uint64_t kBlocksAhead = 8;
+
   std::string path_;
   int fd_;
+  std::mutex ahead_mutex_;  // a database is verified by several threads
+  ReadAhead ahead_ ETCDPP_GUARDED_BY(ahead_mutex_);
 };
 
 /// A directory that may not be listed cannot be opened. A file without a name in it leads to its file system.

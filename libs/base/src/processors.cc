@@ -10,6 +10,8 @@
 #include <string_view>
 #include <thread>
 
+#include "control_groups.h"
+
 namespace etcdpp::base {
 namespace {
 
@@ -39,19 +41,8 @@ unsigned processors_by_variable() {
 
 std::optional<unsigned> processors_by_quota(const std::string& root) {
   std::optional<unsigned> lowest;
-  std::ifstream groups(root + "/proc/self/cgroup");
-  std::string number;
-  std::string controllers;
-  std::string path;
-  while (std::getline(groups, number, ':') && std::getline(groups, controllers, ':') && std::getline(groups, path)) {
-    if (!controllers.empty() && !("," + controllers + ",").contains(",cpu,")) continue;
-    const std::string mount = root + (controllers.empty() ? "/sys/fs/cgroup" : "/sys/fs/cgroup/cpu");
-    // In a container, the path may be that of the host, and the container's own group is at the mount point.
-    for (path += '/'; path.contains('/');) {
-      path.erase(path.rfind('/'));
-      if (const auto quota = quota_of_group(mount + path)) lowest = std::min(*quota, lowest.value_or(*quota));
-    }
-  }
+  for (const std::string& group : control_groups(root, "cpu"))
+    if (const auto quota = quota_of_group(group)) lowest = std::min(*quota, lowest.value_or(*quota));
   return lowest;
 }
 

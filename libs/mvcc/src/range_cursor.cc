@@ -154,7 +154,14 @@ base::Result<> RangeCursor::next(const RangeReader& reader, std::size_t max_rows
   KeyState state;
   base::BytesView last;
   std::size_t bytes = 0;
+  const auto next_rows = [&] {
+    return [cursor, left = left_]() mutable {
+      KeyState next;
+      return left-- > 0 && cursor.next(next) ? std::optional(next.modified) : std::nullopt;
+    };
+  };
   for (std::size_t n = 0; left_ > 0 && n < max_rows && bytes < max_bytes; ++n) {
+    if (prefetch_ && !prefetch_->may_read(reader, next_rows)) break;
     // The keys were counted at the start, and the pinned state does not change. Without this check, a caller might
     // never end.
     if (!cursor.next(state)) return missing(left_);
@@ -162,6 +169,7 @@ base::Result<> RangeCursor::next(const RangeReader& reader, std::size_t max_rows
     if (!options_.keys_only) {
       ETCDPP_ASSIGN(out.key_value, reader.row(state.modified, state.row_bytes));
     }
+    if (prefetch_) prefetch_->was_read(state.row_bytes);
     bytes += options_.keys_only ? static_cast<std::size_t>(keys_only_framed_size(state)) : framed_size(state.row_bytes);
     --left_;
     last = state.key;

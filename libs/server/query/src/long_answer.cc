@@ -224,7 +224,7 @@ base::Result<> LongAnswer::append(const mvcc::RangeReader& reader, std::string& 
       out.append(kept_, measures.kept_at, measures.row_bytes);
     } else if (parts_[sent_].request) {
       ETCDPP_ASSIGN(const bool all, append_rows(reader, out));
-      if (wants_list_) return {};
+      if (wants_list_ || waits_for_disk()) return {};
       if (!all) continue;
     }
     if (parts_[sent_].kind == Kind::kRange) append_range_end(measures.more, measures.count, out);
@@ -242,6 +242,7 @@ base::Result<bool> LongAnswer::append_rows(const mvcc::RangeReader& reader, std:
   if (!cursor_) {
     open(sent_);
     cursor_->start_again(parts_[sent_].before, measures_[sent_].rows);
+    if (prefetches_) cursor_->prefetch_rows();
   }
   if (!RangeSelector::needed(request_)) {
     ETCDPP_TRY(append_rows_in_key_order(reader, kRowsAtOnce, parts_[sent_].kind, out));
@@ -252,8 +253,10 @@ base::Result<bool> LongAnswer::append_rows(const mvcc::RangeReader& reader, std:
     wants_list_ = true;
     return false;
   }
-  for (std::size_t n = 0; n < kRowsAtOnce && out.size() < kBytesAtOnce && !selector_->done(); ++n, ++rows_sent_)
-    ETCDPP_TRY(selector_->append_next(reader, out));
+  for (std::size_t n = 0; n < kRowsAtOnce && out.size() < kBytesAtOnce && !selector_->done(); ++n, ++rows_sent_) {
+    ETCDPP_TRY(prefetches_ ? selector_->append_next_if_cached(reader, out) : selector_->append_next(reader, out));
+    if (selector_->waits_for_disk()) break;
+  }
   list_memory_ = selector_->rows() * RangeSelector::kBytesPerArrangedKey;
   if (!selector_->done()) return false;
   if (!selector_->trimmed()) return true;

@@ -220,4 +220,15 @@ base::Result<> RangeSelector::append_next(const mvcc::RangeReader& reader, std::
   return {};
 }
 
+base::Result<> RangeSelector::append_next_if_cached(const mvcc::RangeReader& reader, std::string& out) {
+  const auto next_rows = [this] {
+    return [this, left = rows_.size()]() mutable { return left > 0 ? std::optional(rows_[--left]) : std::nullopt; };
+  };
+  if (!prefetch_.may_read(reader, next_rows)) return {};
+  const std::size_t before = out.size();
+  ETCDPP_TRY(append_next(reader, out));
+  prefetch_.was_read(out.size() - before);
+  return {};
+}
+
 }  // namespace etcdpp::server

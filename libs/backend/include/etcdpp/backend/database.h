@@ -12,6 +12,10 @@
 #include <etcdpp/backend/write_buffer.h>
 #include <etcdpp/base/result.h>
 
+namespace etcdpp::base {
+class ReadAhead;
+}
+
 namespace etcdpp::backend {
 
 class Environment;
@@ -86,6 +90,9 @@ class ReadTransaction {
   base::Result<std::optional<base::BytesView>> get_row(base::BytesView row_key, std::size_t expected_size = 0) const;
   /// Looks up several rows together. This is faster than one after the other, because their cache misses overlap.
   base::Result<> get_rows(std::span<RowLookup> lookups) const;
+  /// Returns how many of these rows of bucket `key`, from the first on, can be read without waiting for the disk. It
+  /// asks the system for some of the pages that are missing, and does not wait for them. Call it again to get further.
+  std::size_t request_rows(std::span<const base::BytesView> row_keys) const;
   /// For callers that read many rows and keep none. The values that get_row() has returned so far become invalid.
   void forget_joined() const { joined_.clear(); }
   /// A row of any bucket.
@@ -122,7 +129,7 @@ class ReadTransaction {
 /// Iterates over the rows of bucket `key` in a read transaction.
 ///
 /// Write `for (auto there = cursor.seek(first); …; there = cursor.next())`. Each call returns whether there is a row,
-/// and verifies its checksum.
+/// and verifies its checksum. A cursor that has passed a few pages since its last seek() reads ahead.
 /// Ownership: destroy the cursor before its transaction. key() and value() are valid until the cursor moves.
 class RowCursor {
  public:
@@ -150,6 +157,7 @@ class RowCursor {
   const Check check_;
   void* cursor_ = nullptr;
   std::unique_ptr<PathCheck> path_;
+  std::unique_ptr<base::ReadAhead> ahead_;
   std::uint64_t checked_leaf_ = 0;
   Row item_;  // the key and the stored bytes at the position of LMDB's cursor
   std::unique_ptr<RowJoin> join_;

@@ -12,6 +12,7 @@
 #include <etcdpp/base/result.h>
 #include <etcdpp/mvcc/errc.h>
 #include <etcdpp/mvcc/key_range.h>
+#include <etcdpp/mvcc/row_prefetch.h>
 #include <etcdpp/mvcc/tree_index.h>
 #include <etcdpp/mvcc/view.h>
 
@@ -149,6 +150,12 @@ class RangeCursor {
   /// Appends the next rows. It stops when it has reached `max_rows` or `max_bytes`; the last row may exceed `max_bytes`.
   base::Result<> next(const RangeReader& reader, std::size_t max_rows, std::size_t max_bytes,
                       std::vector<RangeRow>& rows);
+  /// From now on, next() also stops at a row that must come from the disk, and does not wait for it (RowPrefetch).
+  void prefetch_rows() {
+    if (!prefetch_ && !options_.keys_only && !single_) prefetch_.emplace();
+  }
+  /// Whether the last next() has stopped at such a row.
+  bool waits_for_disk() const { return prefetch_ && prefetch_->waits(); }
   bool done() const { return left_ == 0; }
   std::int64_t rows_left() const { return left_; }
   const RangeAnswer& answer() const { return answer_; }
@@ -183,6 +190,7 @@ class RangeCursor {
   Unknown unknown_ = Unknown::kCount;
   std::int64_t to_measure_ = 0;
   RangeSize total_;
+  std::optional<RowPrefetch> prefetch_;
 };
 
 }  // namespace etcdpp::mvcc

@@ -53,6 +53,8 @@ class LongReply::Producer final : public RowProducer {
 
   bool rows_left() const override { return !reply_->answer_->done(); }
   base::Result<> append_rows(const mvcc::RangeReader& reader, std::size_t, std::string& out) override { return reply_->append(reader, out); }
+  // While a list is being chosen, the answer belongs to the reader thread.
+  bool waits_for_disk() const override { return !reply_->choosing_ && reply_->answer_->waits_for_disk(); }
   void release_pin() override {}  // the answer has already released it
   net::Status explain(net::Status cause) const override { return reply_->explain(std::move(cause)); }
 
@@ -191,6 +193,7 @@ void LongReply::send() {
     first = chunk_frame(length);
     length += first.size();
   }
+  answer_->prefetch_rows();
   const auto reader = mvcc::RangeReader::open(shared_.storage.views());
   const auto begun = reader ? append(*reader, first) : base::Result<>(reader.error());
   if (!begun) return ready(begun);

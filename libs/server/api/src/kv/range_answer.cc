@@ -32,24 +32,22 @@ void refuse(const Basics& basics, net::GrpcCall& call, const RangeReply& reply, 
   refuse_range(basics, call, error);
 }
 
-void send_in_one_piece(const Basics& basics, net::GrpcCall& call, mvcc::RangeCursor& cursor, const mvcc::RangeReader& reader, std::string bytes) {
-  std::vector<mvcc::RangeRow> rows;
-  const auto read = cursor.next(reader, std::numeric_limits<std::size_t>::max(), std::numeric_limits<std::size_t>::max(), rows);
-  if (!read) return refuse_range(basics, call, read.error());
-  for (const mvcc::RangeRow& row : rows) append_row(row, bytes);
-  append_range_end(cursor.answer().more, cursor.answer().count, bytes);
-  call.reply(std::move(bytes));
-}
-
 void send_measured(RangeShared& shared, net::GrpcCall& call, mvcc::RangeCursor cursor, const mvcc::RangeReader& reader,
                    const RangeReply& reply) {
   count_range(shared.basics, reply, true);
   call.set_item_count(cursor.answer().count);
   std::string head, tail;
   reply.header(cursor.answer().current_revision, head);
-  if (cursor.total_bytes() < kWorthStreaming) return send_in_one_piece(shared.basics, call, cursor, reader, std::move(head));
   append_range_end(cursor.answer().more, cursor.answer().count, tail);
   const std::uint64_t length = head.size() + static_cast<std::uint64_t>(cursor.total_bytes()) + tail.size();
+  cursor.prefetch_rows();
+  if (cursor.total_bytes() < kWorthStreaming) {
+    std::vector<mvcc::RangeRow> rows;
+    const auto read = cursor.next(reader, std::numeric_limits<std::size_t>::max(), std::numeric_limits<std::size_t>::max(), rows);
+    if (!read) return refuse_range(shared.basics, call, read.error());
+    for (const mvcc::RangeRow& row : rows) append_row(row, head);
+    if (cursor.done()) return call.reply(std::move(head) + tail);
+  }
   call.send_large(length, std::make_unique<CursorProducer>(shared.rows(), call, RowProducer::Answer::kWhole, std::move(cursor),
                                                            std::move(head), std::move(tail)));
   call.finish(net::StatusCode::kOk);
@@ -118,8 +116,10 @@ void answer_selected(RangeShared& shared, net::GrpcCall& call, const RangeReques
   if (selector.total_bytes() >= kWorthStreaming) return answer_at_length(shared, call, request, cursor, reply);
   std::string bytes;
   reply.header(cursor.answer().current_revision, bytes);
-  while (!selector.done())
-    if (const auto added = selector.append_next(reader, bytes); !added) return refuse(shared.basics, call, reply, added.error());
+  while (!selector.done()) {
+    if (const auto added = selector.append_next_if_cached(reader, bytes); !added) return refuse(shared.basics, call, reply, added.error());
+    if (selector.waits_for_disk()) return answer_at_length(shared, call, request, cursor, reply);
+  }
   append_range_end(selector.more(), cursor.answer().count, bytes);
   count_range(shared.basics, reply, true);
   call.set_item_count(cursor.answer().count);

@@ -116,14 +116,17 @@ base::Result<> RangeStream::send_chunk(const Self& self, mvcc::RangeCursor curso
   else if (size > 2 * most) chunk_keys_ = std::max<std::int64_t>(1, chunk_keys_ / 2);
 
   std::string message = chunk_frame(size) + head;
+  const std::uint64_t length = size + message.size() - head.size();
+  cursor.prefetch_rows();
   if (size < kWorthProducing) {
     std::vector<mvcc::RangeRow> rows;
     ETCDPP_TRY(cursor.next(reader, std::numeric_limits<std::size_t>::max(), std::numeric_limits<std::size_t>::max(), rows));
     for (const mvcc::RangeRow& row : rows) append_row(row, message);
     if (!rows.empty()) set_next(rows.back().state.key);
+  }
+  if (cursor.done()) {
     call_->send_message(std::move(message) + tail);
   } else {
-    const std::uint64_t length = size + message.size() - head.size();
     producing_ = true;
     call_->send_large(length, std::make_unique<CursorProducer>(shared_.rows(), *call_, RowProducer::Answer::kChunk, std::move(cursor),
                                                                std::move(message), std::move(tail),

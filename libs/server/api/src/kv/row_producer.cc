@@ -64,6 +64,7 @@ std::expected<std::size_t, net::Status> RowProducer::produce(char* out, std::siz
         source_.failure.note_failed_read(refilled.error());
         return std::unexpected(explain(status_of(refilled.error())));
       }
+      if (bytes_.empty() && waits_for_disk()) later(&RowProducer::await_disk);
       if (bytes_.empty() && !ended_) break;  // the producer of the rows calls when there are some
       continue;
     }
@@ -110,10 +111,13 @@ void RowProducer::read_ahead() {
     source_.failure.note_failed_read(read.error());
     return give_up(status_of(read.error()));
   }
+  if (waits_for_disk()) return call_.arm(alarm_, call_.executor().now() + mvcc::RowPrefetch::kRetryAfter);
   // If rows are still being chosen, the next check will find them.
   if (rows_bytes_left_ == before) return call_.arm(alarm_, call_.executor().now() + kLook);
   later(&RowProducer::read_ahead);
 }
+
+void RowProducer::await_disk() { call_.arm(disk_alarm_, call_.executor().now() + mvcc::RowPrefetch::kRetryAfter); }
 
 void RowProducer::arm() {
   if (pinned_ == Pinned::kUnwelcome) return call_.arm(alarm_, call_.executor().now() + kLook);

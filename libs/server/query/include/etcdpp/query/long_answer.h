@@ -76,9 +76,14 @@ class LongAnswer {
   /// The size of the response message. `header` is its first field in encoded form.
   std::uint64_t length(std::string header);
 
-  /// Appends the next bytes, about kBytesAtOnce. It appends nothing while a list is needed.
+  /// Appends the next bytes, about kBytesAtOnce. It appends nothing while a list is needed, or while it
+  /// waits_for_disk().
   base::Result<> append(const mvcc::RangeReader& reader, std::string& out);
   bool done() const { return sent_ == parts_.size(); }
+  /// From now on, append() does not wait for the disk.
+  void prefetch_rows() { prefetches_ = true; }
+  /// Whether the last append() has stopped at a row that is being read from the disk (mvcc::RowPrefetch).
+  bool waits_for_disk() const { return (cursor_ && cursor_->waits_for_disk()) || (selector_ && selector_->waits_for_disk()); }
   /// Whether append() needs choose() to finish first.
   bool wants_list() const { return wants_list_; }
   /// Whether there is work for choose(). This may be so before the answer begins, because measure() leaves an unsorted
@@ -134,6 +139,7 @@ class LongAnswer {
   bool list_allowed_ = false;
   bool list_in_order_ = false;
   bool wants_list_ = false;
+  bool prefetches_ = false;
 };
 
 }  // namespace etcdpp::server

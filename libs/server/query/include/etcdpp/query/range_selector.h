@@ -54,6 +54,9 @@ class RangeSelector {
   bool trimmed() const { return trimmed_; }
   /// Appends the next row as an element of RangeResponse.kvs.
   base::Result<> append_next(const mvcc::RangeReader& reader, std::string& out);
+  /// The same, unless the row must come from the disk (mvcc::RowPrefetch). Then it waits_for_disk().
+  base::Result<> append_next_if_cached(const mvcc::RangeReader& reader, std::string& out);
+  bool waits_for_disk() const { return prefetch_.waits(); }
 
   bool done() const { return rows_.empty(); }
   /// The number of sorted rows that were not returned yet.
@@ -91,6 +94,7 @@ class RangeSelector {
   std::uint64_t cut_at_ = 0;  // the order of that row
   std::string cut_value_;     // the value of that row, if it matters
   std::deque<mvcc::Revision> rows_;  // in order; the next row is at the end
+  mvcc::RowPrefetch prefetch_;
   bool trimmed_ = false;
   std::int64_t matched_ = 0;
   std::int64_t total_bytes_ = 0;

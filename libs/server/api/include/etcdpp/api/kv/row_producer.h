@@ -55,8 +55,10 @@ class RowProducer : public net::MessageProducer {
 
   virtual bool rows_left() const = 0;
   /// Appends the next slice of rows, about `bytes` bytes. If no rows are ready, it appends nothing, and calls
-  /// GrpcCall::resume_producer() later.
+  /// GrpcCall::resume_producer() later, unless it waits_for_disk().
   virtual base::Result<> append_rows(const mvcc::RangeReader& reader, std::size_t bytes, std::string& out) = 0;
+  /// Whether the next row is being read from the disk. append_rows() is then called again soon.
+  virtual bool waits_for_disk() const = 0;
   /// Called when all rows have been read.
   virtual void release_pin() = 0;
   /// The status with which the call ends if the message cannot be completed.
@@ -73,9 +75,10 @@ class RowProducer : public net::MessageProducer {
   static constexpr std::size_t kMuch = 256 * 1024;
 
   struct Alarm final : net::Timer {
-    explicit Alarm(RowProducer& watched) : producer(watched) {}
-    void on_timer() override { producer.look(); }
+    Alarm(RowProducer& watched, void (RowProducer::*when_due)()) : producer(watched), step(when_due) {}
+    void on_timer() override { (producer.*step)(); }
     RowProducer& producer;
+    void (RowProducer::*const step)();
   };
   enum class Pinned {
     kQuietly,    // no compaction is waiting
@@ -91,6 +94,8 @@ class RowProducer : public net::MessageProducer {
   /// There is no memory to read ahead. Ends the call, or checks again soon.
   void await_client();
   void read_ahead();
+  void await_disk();
+  void resume() { call_.resume_producer(); }
   void look();
   void arm();
   void give_up(net::Status status);
@@ -113,7 +118,8 @@ class RowProducer : public net::MessageProducer {
   ByteBudget::Share ahead_;
   const std::shared_ptr<RowProducer*> self_;  // null after the end, for tasks that others have posted
   std::optional<mvcc::PinNotice> notice_;
-  Alarm alarm_{*this};
+  Alarm alarm_{*this, &RowProducer::look};
+  Alarm disk_alarm_{*this, &RowProducer::resume};
 };
 
 /// Produces the rows in the order of keys.
@@ -127,6 +133,7 @@ class CursorProducer final : public RowProducer {
  private:
   bool rows_left() const override { return !cursor_.done(); }
   base::Result<> append_rows(const mvcc::RangeReader& reader, std::size_t bytes, std::string& out) override;
+  bool waits_for_disk() const override { return cursor_.waits_for_disk(); }
   void release_pin() override {}  // the cursor has already released it
 
   mvcc::RangeCursor cursor_;

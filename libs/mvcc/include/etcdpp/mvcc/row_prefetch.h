@@ -1,0 +1,51 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <optional>
+
+#include <etcdpp/mvcc/revision.h>
+
+namespace etcdpp::mvcc {
+
+class RangeReader;
+
+/// Lets a list wait for the disk without blocking its thread, and has its next rows read from the disk meanwhile.
+///
+/// It costs a system call to learn whether a page is in memory, so a list first takes its rows to be there. After a row
+/// that took as long as a read from a disk, it checks the next rows. If one is missing, it checks all further rows.
+///
+/// Order: may_read() before each row, and was_read() after it. If may_read() returns false, end the slice, and try
+/// again after kRetryAfter. Threads: one at a time.
+class RowPrefetch {
+ public:
+  static constexpr std::chrono::milliseconds kRetryAfter{1};
+
+  /// Returns the revision of each following row in turn, beginning with the one that is read next.
+  using NextRows = std::function<std::optional<Revision>()>;
+  /// Whether the next row can be read without waiting. `next_rows` makes a NextRows, and is called only if necessary.
+  template <typename MakeNextRows>
+  bool may_read(const RangeReader& reader, const MakeNextRows& next_rows) {
+    if (in_memory_ == 0 && !request(reader, next_rows())) return false;
+    begun_ = Clock::now();
+    return true;
+  }
+  void was_read(std::size_t row_bytes);
+  /// Whether the last may_read() has returned false.
+  bool waits() const { return in_memory_ == 0 && waits_since_.has_value(); }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  static constexpr std::size_t kAll = ~std::size_t{0};
+
+  bool request(const RangeReader& reader, const NextRows& next_rows);
+
+  std::size_t in_memory_ = kAll;  // the number of following rows that are taken to be in memory
+  Clock::time_point begun_;
+  std::optional<Clock::time_point> waits_since_;
+  bool has_missed_ = false;
+  bool useless_ = false;
+};
+
+}  // namespace etcdpp::mvcc
