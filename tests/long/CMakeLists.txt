@@ -47,6 +47,7 @@ etcdpp_add_long_test(reproducible_arm64 15 [[tests/toolchains/reproducible --arc
 # Clusters of real processes
 etcdpp_add_long_test(lagging_member_memory 2 [[tests/e2e/run lagging_member_memory]])
 etcdpp_add_long_test(rolling_upgrade 12 [[tests/long/with_release 065711e tests/e2e/run rolling_upgrade]])
+etcdpp_add_long_test(upgrade_and_rollback 4 [[tests/long/with_release 017af2f4 tests/e2e/run rolling_upgrade --and-back]])
 etcdpp_add_long_test(users_upgrade 1 [[tests/long/with_release 065711e tests/e2e/run users_upgrade]])
 etcdpp_add_long_test(way_back 1 [[tests/long/with_release ce56b59d tests/e2e/run local_repairs]])
 etcdpp_add_long_test(fenced_release 2 [[tests/long/with_release 9df2d3d9 tests/e2e/run known_loss]])
