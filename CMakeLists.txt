@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(etcdpp VERSION 0.2.0 DESCRIPTION "A drop-in replacement of etcd v3.7" LANGUAGES CXX C)
+project(etcdpp VERSION 0.4.0 DESCRIPTION "A drop-in replacement of etcd v3.7" LANGUAGES CXX C)
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
 include(EtcdppTargets)

@@ -50,7 +50,7 @@ def service(guest):
     say("Restoring that backup.")
     guest.run("etcdppctl put saved no")
     manual.play(guest, "backup.md", "Checking a snapshot")
-    manual.play(guest, "backup.md", "Restoring a single member")
+    manual.play(guest, "../runbooks/disaster-recovery.md", "Restore a single member")
     check_equal("the restored keys", keys(guest), saved)
 
     say("Purging the package.")

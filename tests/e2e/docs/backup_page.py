@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs every command of docs/operations/backup.md, and compares what it prints.
+"""Runs every command of docs/operations/backup.md, and those of disaster-recovery.md that need only one member.
 
 usage: backup_page.py <etcdppctl> <etcdppd>          (mvccdump is expected beside etcdppd)
 
@@ -15,7 +15,7 @@ import subprocess
 import sys
 import tempfile
 
-from member import ENV, Member, check, check_equal, end, free_port
+from member import ENV, Member, check, check_equal, end, free_port, read
 from page import pattern, steps
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
@@ -84,10 +84,13 @@ def main():
     os.symlink(os.path.join(ROOT, "dist"), os.path.join(WORK, "dist"))
     with open(os.path.join(ROOT, "docs", "operations", "backup.md"), encoding="utf-8") as file:
         page = file.read()
+    runbook = read(os.path.join(ROOT, "docs", "runbooks", "disaster-recovery.md"))
     service = Service()
     try:
         service.member.ctl("put", "saved", "yes")
         commands = steps(page[page.index("## Saving a snapshot"):])  # go_back_page.py sets up the archive
+        for heading in ("Restore a single member", "Options of a restore"):  # cluster_pages.py has the others
+            commands += steps(runbook.split(f"\n## {heading}\n")[1].split("\n## ")[0])
         for command, expected in commands:
             if command.startswith("systemctl "):
                 service.systemctl(*command.replace("--now ", "").split()[1:])

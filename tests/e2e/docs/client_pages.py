@@ -60,6 +60,6 @@ def compare_lists():
 
 
 compare_lists()
-play_page("clients.md", 2)
+play_page("clients.md", 5)
 play_page("locks.md", 6)
 end()

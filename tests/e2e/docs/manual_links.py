@@ -98,7 +98,7 @@ def check_searches(code):
         headings = re.findall(r"^##? (.*)", follow(page), re.M)
         check_equal(f"the first headings of {page}", headings[:3], [title, "Symptoms", "Check"])
         check(f"{page} says how to verify the result", "    $ " in (follow(f"{page}#verify") or ""))
-        check(f"the README links {page}", page in follow("README.md"))
+        check(f"the manual's index links {page}", page.removeprefix("docs/") in follow("docs/README.md"))
         for message in messages:
             check(f"{page} has the symptom '{message}'", message in follow(f"{page}#symptoms"))
             check(f"a program prints '{message}'", message in code)

@@ -71,7 +71,11 @@ def programs(ctl: str, server: str) -> None:
     check("`version` adds the libraries", re.fullmatch(re.escape(short) + libraries, whole), whole)
     (release,) = re.findall(r"Git SHA: etcdpp-(\d.*)", short)
     check("the client has the same version", run(ctl, "version").endswith(f"etcdppctl version: {release}\n"))
-    check_order("0.1.0", release)
+    check_order("0.3.0", release)
+    headings = re.findall(r"^## (.*)", Path(ROOT, "CHANGELOG.md").read_text(), re.M)
+    numbers = [heading for heading in headings if heading != "Unreleased"]
+    check_equal("the programs have the changelog's newest number", release.partition("+")[0], numbers[0])
+    check_equal("each release has its own number", len(set(numbers)), len(numbers))
     # If the package changes a file that the operator has edited, dpkg asks what to do, and an unattended upgrade fails.
     settings = run("sha256sum", f"{ROOT}/package/deb/etcdppd.default")
     check("/etc/default/etcdppd is as ce56b59d shipped it", settings.startswith("b9f33f8d357f6ada"))

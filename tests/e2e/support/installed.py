@@ -83,8 +83,9 @@ def session(place, server, data, ctl="etcdppctl", while_serving=lambda process: 
             script.write(f'#!/bin/sh\nexec {shlex.join(place.command(ctl))} "$@"\n')
         os.chmod(script.name, 0o755)
         steps = readme.session(read(f"{ROOT}/README.md"), "A first session")
-        check("README.md has its first session", len(steps) >= 6, steps)
+        check("README.md has its first session", len(steps) >= 5, steps)
         readme.play(steps, ENV | {"CTL": script.name})
+        place.says("granted", ctl, "lease", "grant", "600")
         place.says("leader", "etcdppctl", "status")
         while_serving(process)
     with place.serving(*server) as process:

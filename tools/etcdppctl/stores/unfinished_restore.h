@@ -19,7 +19,7 @@ enum class TermWish {
   kNone,
   /// --term has set RestoreOptions::term.
   kGiven,
-  /// The command has the form that releases up to 9df2d3d9 printed, after restoring the first member in term 1.
+  /// The command has the form that releases up to 0.2.0 printed, after restoring the first member in term 1.
   kMaybeFirst,
 };
 

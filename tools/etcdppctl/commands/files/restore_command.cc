@@ -104,7 +104,7 @@ Outcome<> choose_term(const Session& session, const HighWaterMark& mark, PastSou
   const auto unfinished = find_unfinished_restore(sources, options, wish, scratch, progress);
   if (!unfinished) return failed_offline(unfinished.error());
   if (!*unfinished) {
-    if (wish == TermWish::kMaybeFirst) report.doubts.emplace_back("If release 9df2d3d9 or an older one has restored the first member, restore this one again with --term 1, or the two cannot form a cluster.");
+    if (wish == TermWish::kMaybeFirst) report.doubts.emplace_back("If etcdpp 0.2.0 or older, which prints no --term, has restored the first member, restore this one again with --term 1, or the two cannot form a cluster.");
     return {};
   }
   const auto& [term, explanation] = **unfinished;

@@ -13,7 +13,7 @@ namespace etcdpp::server {
 /// Deletes the key of a Contender whose call has ended, unless another call has claimed the key since.
 ///
 /// A claim keeps the value of the key, so a write that changes the value is a Proclaim, after which the key is still
-/// this call's. Members of etcd and of ce56b59d also change the value for a second Campaign. Therefore a key that
+/// this call's. Members of etcd and of 0.1.2 also change the value for a second Campaign. Therefore a key that
 /// somebody else has written is deleted only while it waits behind another one, which takes a lock from nobody.
 ///
 /// If it fails, the key ends with its lease.
