@@ -11,7 +11,7 @@ import subprocess
 import time
 
 import files
-from local_cluster import text
+from member import encoded
 from relay import Relay
 
 # A limit for events that must come. Only a failure waits so long.
@@ -236,7 +236,7 @@ class World:
         """Sends one new key, and returns the revision if it is acknowledged."""
         key = f"key-{next(self.numbers):05}"
         self.cluster.sent.add(key)
-        puts = [{"request_put": {"key": text(each), "value": text(f"value of {key}")}} for each in (key, CHURN)]
+        puts = [{"request_put": {"key": encoded(each), "value": encoded(f"value of {key}")}} for each in (key, CHURN)]
         if self.cluster.has_users:
             self.protected.add(key)
         if not (answer := call(self.address(name), "/v3/kv/txn", {"success": puts}, limit, "writer")):
@@ -265,14 +265,14 @@ class World:
         raise Wrong("users cannot be changed", f"{path}: {message}")
 
     def grant(self, name, key, end=""):
-        permission = {"permType": "WRITE", "key": text(key), "range_end": text(end)}
+        permission = {"permType": "WRITE", "key": encoded(key), "range_end": encoded(end)}
         self.administer(name, "role/grant", {"name": "writer", "perm": permission})
 
     def change_users(self, name):
         """Turns authentication on. Later, it leaves a grant and a refused write in the log."""
         if self.cluster.has_users:
             self.grant(name, f"unused-{next(self.numbers)}")
-            if call(self.address(name), "/v3/kv/put", {"key": text(FORBIDDEN)}, 2, "writer"):
+            if call(self.address(name), "/v3/kv/put", {"key": encoded(FORBIDDEN)}, 2, "writer"):
                 raise Wrong("a write without the right is applied")
             return
         for user in ("root", "writer"):

@@ -79,7 +79,7 @@ static void maybe_delay_sync(void) {
 static bool takes_part(const char* name) {
   const char* const test = strstr(name, "_test");
   return (test && !test[strlen("_test")]) || !strncmp(name, "python", strlen("python")) || !strcmp(name, "etcdppd") ||
-         !strcmp(name, "etcdppctl") || !strcmp(name, "etcdpp_local_cluster");
+         !strcmp(name, "etcdppctl");
 }
 
 __attribute__((constructor)) static void begin(int count, char** arguments) {

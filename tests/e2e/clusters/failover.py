@@ -4,15 +4,15 @@
 usage: failover.py <etcdppctl> <etcdppd>
 """
 
-import http.client
+import functools
 import json
 import os
 import signal
 import sys
 
+import gateway
 from frames import varint
-from local_cluster import text
-from member import check, check_equal, end, wait_until
+from member import check, check_equal, encoded, end, wait_until
 from members import metric
 from relay import RelayedMembers
 
@@ -20,17 +20,11 @@ CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 # A busy machine must not cause an election of its own.
 PATIENT = {"--election-timeout": 2500}
 ENDED = "the process of the leader has ended"
+send = functools.partial(gateway.send, headers=gateway.REQUIRE_LEADER)
 
 
 def header(member):
     return member.call("/v3/maintenance/status", {})["header"]
-
-
-def send(member, path, *requests):
-    """Sends a call that requires a leader, and returns its connection without waiting for the answer."""
-    connection = http.client.HTTPConnection("127.0.0.1", member.port, timeout=60)
-    connection.request("POST", path, "".join(map(json.dumps, requests)), {"Grpc-Metadata-Hasleader": "true"})
-    return connection
 
 
 def answer(connection):
@@ -38,7 +32,7 @@ def answer(connection):
 
 
 def version(member, key):
-    return member.call("/v3/kv/range", {"key": text(key)}).get("kvs", [{}])[0].get("version")
+    return member.call("/v3/kv/range", {"key": encoded(key)}).get("kvs", [{}])[0].get("version")
 
 
 def lost_streams(member, side):
@@ -51,7 +45,7 @@ def proxy_of_the_leader_restarts(members):
     members.relays[name].close()
     wait_until("the followers lose their streams", lambda: all(lost_streams(one, "reader") >= 2 for one in followers))
     for i in range(20):
-        check("the cluster goes on", "header" in followers[i % 2].call("/v3/kv/put", {"key": text("proxy")}))
+        check("the cluster goes on", "header" in followers[i % 2].call("/v3/kv/put", {"key": encoded("proxy")}))
     members.relays[name].listen()
     check("no follower believes that the leader has ended", not any(ENDED in one.log() for one in followers))
 
@@ -62,7 +56,7 @@ def somebody_says_forget(members):
     ids = (varint(int(header(member)["member_id"])) for member in (follower, other))
     message = b"\x08\x17\x10%b\x18%b" % tuple(ids)
     check_equal("MsgForgetLeader arrives", follower.ask_as_peer("POST", "/raft", message).getresponse().status, 204)
-    check("a later put succeeds", "header" in follower.call("/v3/kv/put", {"key": text("forget")}))
+    check("a later put succeeds", "header" in follower.call("/v3/kv/put", {"key": encoded("forget")}))
     check_equal("the follower has not obeyed", follower.log().count("forgetting leader"), before)
 
 
@@ -75,7 +69,7 @@ def follower_cannot_reach_the_leader(members):
     members.relays[leader].close(keep_streams=True)
     members.relays[name].close()
     wait_until("the follower has no stream to write to", lambda: lost_streams(follower, "writer") >= before + 4)
-    put = send(follower, "/v3/kv/put", {"key": text("held")})
+    put = send(follower, "/v3/kv/put", {"key": encoded("held")})
     wait_until("the put is proposed", lambda: metric(follower, "etcd_server_proposals_pending") > 0)
     refused = metric(follower, failures)
     wait_until("the leader's port refuses it again and again", lambda: metric(follower, failures) >= refused + 6)
@@ -104,10 +98,10 @@ def calls_wait_for_the_successor(members):
     members.all[name].end(kill=True)
     members.relays[name].close()
     wait_until("the follower loses the leader", lambda: ENDED in follower.log() and "lost leader" in follower.log())
-    put = send(follower, "/v3/kv/put", {"key": text("waits")})
-    read = send(follower, "/v3/kv/range", {"key": text("held")})
+    put = send(follower, "/v3/kv/put", {"key": encoded("waits")})
+    read = send(follower, "/v3/kv/range", {"key": encoded("held")})
     renewal = send(follower, "/v3/lease/keepalive", {"ID": 7})
-    watch = send(follower, "/v3/watch", {"create_request": {"key": text("waits")}})
+    watch = send(follower, "/v3/watch", {"create_request": {"key": encoded("waits")}})
     check_equal("a watch is created during the election", answer(watch).get("result", {}).get("created"), True)
     last.process.send_signal(signal.SIGCONT)
     check("a put goes to the successor", "header" in answer(put))
@@ -134,11 +128,11 @@ def distant_follower_renews():
         follower.call("/v3/lease/grant", {"ID": 7, "TTL": 600})
         renew_many(follower)
         check("they share their requests to the leader", relay.most_connections < 50, relay.most_connections)
-        relay.unknown_path = b"/etcdpp/leases"
+        relay.hidden = b"etcdpp/leases"
         renew_many(follower)
         most = relay.most_connections
         check("a leader that takes them only one by one, like etcd, gets many at a time", most > 150, most)
-        relay.unknown_path = None
+        relay.hidden = None
         for bad in (b"", b"\xff", b"\x0a\x00" * 2049):
             refusal = leader.ask_as_peer("POST", "/etcdpp/leases", bad).getresponse().status
             check_equal("a malformed batch is refused", refusal, 400)

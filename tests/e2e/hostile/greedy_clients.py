@@ -14,8 +14,7 @@ import time
 import urllib.request
 
 sys.dont_write_bytecode = True
-from local_cluster import text
-from member import check, check_equal, check_memory, end, wait_until
+from member import check, check_equal, check_memory, encoded, end, wait_until
 from members import metric
 from over_tls import Member
 from raw_calls import PUT, Call, fields, first, memory_mb, number, part, put_request, txn_request
@@ -79,7 +78,7 @@ def unread_watches(member):
 def unread_json_watches(member):
     fill(member)
     before = memory_mb(member.process)
-    request = json.dumps({"create_request": {"key": text("k"), "range_end": text("l"), "prev_kv": True}}).encode()
+    request = json.dumps({"create_request": {"key": encoded("k"), "range_end": encoded("l"), "prev_kv": True}}).encode()
     watches = [urllib.request.urlopen(f"http://127.0.0.1:{member.port}/v3/watch", request, timeout=60) for _ in range(20)]
     assert all(b"created" in watch.readline() for watch in watches)
     assert Call(member.port, b"DeleteRange", part(1, b"k") + part(2, b"l")).answer()

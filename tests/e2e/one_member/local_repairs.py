@@ -13,9 +13,9 @@ import re
 import shutil
 import subprocess
 
-from member import Member, check, check_equal, wait_until
+from member import Member, check, check_equal, encoded, wait_until
 from members import metric
-from repairing import database, has_keys, put, refusal, reports, segment, set_aside, spoil, text
+from repairing import database, has_keys, put, refusal, reports, segment, set_aside, spoil
 from robustness import CTL, SERVER, WORK, Server, copy, fresh, run
 
 KEYS = [f"key{n}" for n in range(5)]
@@ -71,7 +71,7 @@ def while_it_runs():
     server = Server(stopped("running")).must_be_ready()
     spoil(database(server.directory), KEYS[1])
     with contextlib.suppress(OSError, http.client.HTTPException):
-        server.call("/v3/kv/range", {"key": text(KEYS[1])})
+        server.call("/v3/kv/range", {"key": encoded(KEYS[1])})
     wait_until("it serves again", lambda: server.log().count("ready to serve client") == 2, detail=server.log)
     has_keys("damage that a read has met", server, KEYS)
     server.alive("the same process")

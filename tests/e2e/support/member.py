@@ -1,5 +1,6 @@
 """A member of a cluster of one on loopback, as an operator starts it, and checks that are counted."""
 
+import argparse
 import base64
 import http.client
 import json
@@ -72,6 +73,17 @@ def wait_until(what, condition, seconds=60, detail=lambda: ""):
         time.sleep(pause)
         pause = min(2 * pause, 0.05)  # a condition may start a program
     return check(f"{what} within {seconds} s", good, "" if good else detail())
+
+
+def read_options(**defaults):
+    """The command line of a script: `ctl`, `server`, and an option for each keyword, of the type of its default."""
+    parser = argparse.ArgumentParser(description=sys.modules["__main__"].__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    for program in ("ctl", "server"):
+        parser.add_argument(program, type=os.path.abspath)
+    for name, default in defaults.items():
+        how = {"action": "store_true"} if default is False else {"type": str if default is None else type(default)}
+        parser.add_argument("--" + name.replace("_", "-"), default=default, **how)
+    return parser.parse_args()
 
 
 def encoded(value):

@@ -4,6 +4,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import tempfile
 import urllib.request
@@ -96,6 +97,10 @@ class Members:
     def stop(self, *names, kill=False):
         for name in names:
             self.all[name].end(kill=kill)
+
+    def check_stop(self):
+        for name, member in self.all.items():
+            check(f"{name} stops", member.end(seconds=120) == -signal.SIGTERM, member.log())
 
     def alive(self):
         return [name for name, member in self.all.items() if member.process.poll() is None]

@@ -1,6 +1,7 @@
 """Members that reach each other through TCP proxies on loopback, which can be slow, restart, or cut a member off."""
 
 import asyncio
+import contextlib
 import functools
 import re
 import threading
@@ -29,7 +30,8 @@ class Relay:
         self.writers = set()
         self.streams = set()  # the writers of connections that carry a stream of raft
         self.most_connections = 0
-        self.unknown_path = None  # requests for this one get status 404
+        self.hidden = None  # a path or the name of a header, which is replaced by one that no member knows
+        self.longest_silence = 0  # seconds between two messages of the member in a stream that has its heartbeats
         self.blocks = lambda sender: False  # whether to drop the connections of this member id (None if unknown)
         self.listen()
 
@@ -64,6 +66,7 @@ class Relay:
         queue = asyncio.Queue()
 
         async def take():
+            last = None
             try:
                 while data := await reader.read(1 << 16):
                     head.extend(data[: 1024 - len(head)])
@@ -72,9 +75,12 @@ class Relay:
                         break
                     if data.startswith(b"GET /raft/stream/"):
                         self.streams |= {writer, back}
-                    if self.unknown_path:
-                        data = data.replace(self.unknown_path, b"/unknown", 1)
-                    queue.put_nowait((event_loop().time() + self.delay, data))
+                    if self.hidden:
+                        data = data.replace(self.hidden, b"unknown", 1)
+                    before, last = last, event_loop().time()
+                    if before and head.startswith(b"GET /raft/stream/message/"):
+                        self.longest_silence = max(self.longest_silence, last - before)
+                    queue.put_nowait((last + self.delay, data))
             except OSError:
                 pass
             queue.put_nowait(None)
@@ -99,6 +105,16 @@ class RelayedMembers(Members):
         if name not in self.relays:
             self.relays[name] = Relay(self.ports[name][1], free_port(), self.delay)
         return {"--listen-peer-urls": f"http://127.0.0.1:{self.relays[name].target}"}
+
+    @contextlib.contextmanager
+    def cut_off(self, name):
+        """Within the `with`, nothing passes between this member and the others."""
+        cut = self.id_of(name)
+        for target, relay in self.relays.items():
+            relay.blocks = lambda sender, target=target: target == name or sender == cut
+        yield
+        for relay in self.relays.values():
+            relay.blocks = lambda sender: False
 
     def __exit__(self, *exception):
         super().__exit__(*exception)

@@ -5,8 +5,7 @@ import pathlib
 import re
 import shutil
 
-from local_cluster import text
-from member import check, wait_until
+from member import check, encoded, wait_until
 
 VALUE = "BALANCE=1000"
 # Such a member could be elected, but does not campaign while a test looks at another one.
@@ -15,7 +14,7 @@ PATIENT = {"--election-timeout": 50_000, "--initial-election-tick-advance": "fal
 
 def put(member, *keys):
     for key in keys:
-        request = {"key": text(key), "value": text(f"{key}:{VALUE}")}
+        request = {"key": encoded(key), "value": encoded(f"{key}:{VALUE}")}
         wait_until(f"{key} is written", lambda request=request: "header" in member.call("/v3/kv/put", request))
 
 
@@ -28,7 +27,7 @@ def has_keys(what, member, keys):
 
     wait_until(f"{what}: a read succeeds", read)
     found = {kv["key"]: kv["value"] for kv in answers[-1].get("kvs", [])}
-    check(f"{what}: all keys are there", found == {text(key): text(f"{key}:{VALUE}") for key in keys}, found)
+    check(f"{what}: all keys are there", found == {encoded(key): encoded(f"{key}:{VALUE}") for key in keys}, found)
 
 
 def database(directory):

@@ -2,39 +2,33 @@
 """One request deletes very many keys in a cluster of three members. Nobody else may notice: no election, no late heartbeat, no lost
 lease, and reads go on.
 
-usage: large_deletion.py <etcdpp_local_cluster> [--keys N] [--most-ms N] [--slower N]
+usage: large_deletion.py <etcdppctl> <etcdppd> [--keys N] [--most-ms N] [--slower N]
 
 --most-ms is the limit for a serializable read. bench/time_limits judges it, and the silence of the leader.
 --slower multiplies all limits, for a build with sanitizers. The measured times are printed.
 """
 
-import argparse
-import sys
 import threading
 import time
 
-sys.dont_write_bytecode = True
-from local_cluster import Client, LocalCluster, text
-from member import check, check_equal, check_time, end
+from gateway import Gateway
+from member import check, check_equal, check_time, encoded, end, read_options
+from members import metric
+from relay import RelayedMembers
 
-parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-parser.add_argument("cluster")
-parser.add_argument("--keys", type=int, default=300_000)
-parser.add_argument("--most-ms", type=float, default=500)
-parser.add_argument("--slower", type=float, default=1)
-options = parser.parse_args()
+options = read_options(keys=300_000, most_ms=500.0, slower=1.0)
 
 HEARTBEAT_MS = 100
 LEASE_SECONDS = 2
-MANY = {"key": text("many"), "rangeEnd": text("manz")}
+MANY = {"key": encoded("many"), "rangeEnd": encoded("manz")}
 
 
-def fill(port, first, last):
+def fill(member, first, last):
     """Puts the keys with numbers from `first` to `last`, in transactions."""
-    client = Client(port)
+    client = Gateway(member)
     for at in range(first, last, 128):
-        puts = [{"requestPut": {"key": text(f"many{n:09}"), "value": text("v")}} for n in range(at, min(at + 128, last))]
-        client.call("/v3/kv/txn", {"success": puts})
+        puts = [{"requestPut": {"key": encoded(f"many{n:09}"), "value": encoded("v")}} for n in range(at, min(at + 128, last))]
+        client.call("kv/txn", success=puts)
 
 
 class Repeated(threading.Thread):
@@ -61,56 +55,65 @@ class Repeated(threading.Thread):
         return self.longest * 1000
 
 
-with LocalCluster(options.cluster) as cluster:
+def leader_changes():
+    return [metric(member, "etcd_server_leader_changes_seen_total") for member in members]
+
+
+with RelayedMembers(options.ctl, options.server, {"--quota-backend-bytes": 8 << 30}) as cluster:
+    members = list(cluster.all.values())
     begin = time.monotonic()
-    fillers = [threading.Thread(target=fill, args=(cluster.ports[i % 3], options.keys * i // 6, options.keys * (i + 1) // 6)) for i in range(6)]
+    fillers = [threading.Thread(target=fill, args=(members[i % 3], options.keys * i // 6, options.keys * (i + 1) // 6)) for i in range(6)]
     for thread in fillers:
         thread.start()
     for thread in fillers:
         thread.join()
     print(f"{options.keys} keys were put in {time.monotonic() - begin:.1f} s", flush=True)
 
-    client = Client(cluster.ports[0])
-    check_equal("all keys are there", client.call("/v3/kv/range", MANY | {"countOnly": True}).get("count"), str(options.keys))
-    client.call("/v3/lease/grant", {"ID": 77, "TTL": LEASE_SECONDS})
-    client.call("/v3/kv/put", {"key": text("held"), "value": text("v"), "lease": 77})
-    renewer = Client(cluster.ports[1])
+    client = Gateway(members[0])
+    check_equal("all keys are there", client.call("kv/range", **MANY, countOnly=True).get("count"), str(options.keys))
+    client.call("lease/grant", ID=77, TTL=LEASE_SECONDS)
+    client.call("kv/put", key=encoded("held"), value=encoded("v"), lease=77)
+    renewer = Gateway(members[1])
 
     def renew():
-        if int(renewer.call("/v3/lease/keepalive", {"ID": 77})["result"].get("TTL", 0)) <= 0:
+        if int(renewer.call("lease/keepalive", ID=77)["result"].get("TTL", 0)) <= 0:
             raise RuntimeError("the lease is gone")
 
-    readers = [Repeated(0.01, lambda c=c: c.call("/v3/kv/range", {"key": text("held"), "serializable": True})) for c in map(Client, cluster.ports)]
+    readers = [Repeated(0.01, lambda c=c: c.call("kv/range", key=encoded("held"), serializable=True)) for c in map(Gateway, members)]
     renewals = Repeated(LEASE_SECONDS / 6, renew)
     time.sleep(1)
-    cluster.report()
+    leader, changes_before = cluster.relays[cluster.roles()[0]], leader_changes()
+    leader.longest_silence = 0
     for reader in readers:
         reader.longest = 0
 
     # This change waits for its commit until the deletion is over. The leader must not conclude that its disk hangs.
-    client.call("/v3/kv/put", {"key": text("before"), "value": text("v")})
+    client.call("kv/put", key=encoded("before"), value=encoded("v"))
     begin = time.monotonic()
     try:
-        client.call("/v3/kv/deleterange", MANY)
-    except RuntimeError as error:
+        client.call("kv/deleterange", **MANY)
+    except ValueError as error:
         # The answer may come too late. The deletion goes on all the same.
         print(f"the deletion takes long: {error}", flush=True)
     left = [1]
     while any(left) and time.monotonic() < begin + 60 * options.slower:
-        left = [int(c.call("/v3/kv/range", MANY | {"countOnly": True, "serializable": True}).get("count", 0)) for c in map(Client, cluster.ports)]
+        left = [int(c.call("kv/range", **MANY, countOnly=True, serializable=True).get("count", 0)) for c in map(Gateway, members)]
         time.sleep(0.05)
     took = time.monotonic() - begin
     time.sleep(2 * LEASE_SECONDS)
-    silence, changes, _ = cluster.report()
+    silence, changes = leader.longest_silence, leader_changes()
     read_ms = [reader.end() for reader in readers]
     renewals.end()
     check("all keys were deleted on all members", not any(left), left)
-    check("no election", changes == 0, cluster.warnings())
-    check_time("the leader's longest silence during a deletion", silence / 1000, 2 * HEARTBEAT_MS / 1000 * options.slower)
+    warnings = [line for member in members for line in member.log().splitlines() if '"level":"warn"' in line]
+    check("no election", changes == changes_before, [line for line in warnings if "took too long" not in line and "request stats" not in line])
+    check("the relay has seen the leader's heartbeats", silence > 0)
+    check_time("the leader's longest silence during a deletion", silence, 2 * HEARTBEAT_MS / 1000 * options.slower)
     check("the lease lives, and was renewed without an error", renewals.error is None, renewals.error)
-    check("its key is there", client.call("/v3/kv/range", {"key": text("held")}).get("count") == "1")
+    check("its key is there", client.call("kv/range", key=encoded("held")).get("count") == "1")
     check("no read failed", all(reader.error is None for reader in readers), [reader.error for reader in readers])
     check_time("the longest read during a deletion", max(read_ms) / 1000, options.most_ms / 1000 * options.slower)
-    print(f"the deletion of {options.keys} keys on all members took {took * 1000:.0f} ms; longest silence of the leader {silence:.0f} ms, longest reads "
+    print(f"the deletion of {options.keys} keys on all members took {took * 1000:.0f} ms; longest silence of the leader {silence * 1000:.0f} ms, longest reads "
           f"{', '.join(f'{ms:.0f}' for ms in read_ms)} ms, longest renewal {renewals.longest * 1000:.0f} ms", flush=True)
+    cluster.check_stop()
 end()
