@@ -10,6 +10,8 @@ import time
 import urllib.error
 import urllib.request
 
+from sides.member_process import MemberProcess
+
 TICKS = os.sysconf("SC_CLK_TCK")
 PAGE = os.sysconf("SC_PAGE_SIZE")
 
@@ -67,8 +69,7 @@ class Server:
                 "--quota-backend-bytes", str(8 << 30), "--log-level", "warn", *self.more_flags]
 
     def launch(self):
-        with open(self.log, "a") as log:
-            self.process = subprocess.Popen([*self.launcher, self.program, *self.flags()], stdout=log, stderr=log)
+        self.process = MemberProcess(self.program, {}, self.log, self.launcher, self.flags()).process
 
     def start(self):
         begin = time.monotonic()

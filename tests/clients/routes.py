@@ -61,7 +61,7 @@ class Proxy(Direct):
     def await_verdicts(self):
         def agrees():
             assert self.process.poll() is None, f"the proxy has ended; see {self.lab.folder}"
-            return self.agrees_with(set(self.members.processes))
+            return self.agrees_with(set(self.members.running))
 
         await_that(f"{self.lab.folder.name} knows which members run", agrees)
 

@@ -11,7 +11,7 @@ import subprocess
 import time
 
 import files
-from member import encoded
+from member import MemberProcess, encoded
 from relay import Relay
 
 # A limit for events that must come. Only a failure waits so long.
@@ -174,17 +174,14 @@ class World:
 
     def start(self, name, *flags, campaigns=True):
         client = f"http://127.0.0.1:{self.site.client_ports[name]}"
-        command = [
-            *(self.site.etcd or "etcdppd", *self.identity(name), *flags),
-            *(f"--listen-client-urls={client}", f"--advertise-client-urls={client}"),
-            f"--listen-peer-urls=http://127.0.0.1:{self.site.peer_ports[name][1]}",
-            *("--snapshot-count=5", f"--snapshot-catchup-entries={self.catch_up}"),
-        ]
+        own = {"listen-client-urls": client, "advertise-client-urls": client}
+        own |= {"listen-peer-urls": f"http://127.0.0.1:{self.site.peer_ports[name][1]}"}
+        own |= {"snapshot-count": 5, "snapshot-catchup-entries": self.catch_up}
         env = self.site.env
         if not campaigns:
             env = env | {"ETCD_ELECTION_TIMEOUT": "50000", "ETCD_INITIAL_ELECTION_TICK_ADVANCE": "false"}
-        with self.log_of(name).open("ab") as log:
-            self.running[name] = process = subprocess.Popen(command, stdout=log, stderr=log, env=env)
+        program, words = self.site.etcd or "etcdppd", [*self.identity(name), *flags]
+        self.running[name] = process = MemberProcess(program, own, self.log_of(name), words=words, env=env).process
         # A new member asks the others before it answers them. Two that start together would wait for each other.
         for _ in attempts():
             if process.poll() is not None or files.has_state(self.cluster.members[name].path):

@@ -54,8 +54,8 @@ def run(server, lab):
         if create(api, name := f"before-{time.monotonic_ns()}"):
             written[name] = time.monotonic()
         time.sleep(0.05)
-    for process in members.processes.values():
-        process.kill()
+    for member in members.running.values():
+        member.process.kill()
     burnt = time.monotonic()
     for name in NAMES:
         members.stop(name, kill=True)

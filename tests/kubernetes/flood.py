@@ -29,11 +29,6 @@ LEASES = "/apis/coordination.k8s.io/v1/namespaces/{}/leases"
 NODE_LEASES = LEASES.format("kube-node-lease")
 
 
-class SlowMembers(Members):
-    def start(self, name, program):
-        self.processes[name] = self.lab.start(name, "slow_syncs", self.flags[name], (DISK, self.lab.programs[program]))
-
-
 def send(api, method, path, body, timeout=60):
     """Returns the HTTP status, or the text of an error."""
     kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
@@ -91,8 +86,9 @@ def run(lab):
     lab.programs["slow_syncs"] = lab.programs["etcdppd"].with_name("slow_syncs")
     if not lab.programs["slow_syncs"].exists() or lab.attempt("slow_syncs", "0", "true").returncode != 0:
         skip("the flood needs slow_syncs beside etcdppd, and Linux 5.19 or later")
-    members = SlowMembers(lab, "etcdppd", {name: plain_flags(lab.folder, name) for name in NAMES})
-    if written_bytes([process.pid for process in members.processes.values()]) == 0:
+    flags = {name: plain_flags(lab.folder, name) for name in NAMES}
+    members = Members(lab, "etcdppd", flags, prefix=(lab.programs["slow_syncs"], DISK))
+    if written_bytes([member.process.pid for member in members.running.values()]) == 0:
         skip("writes to a tmpfs cannot be slowed; set TMPDIR to a folder on a disk")
     api = ApiServer(lab, members, {})
     controllers = api.start_controllers(leader_elect=True)

@@ -3,8 +3,8 @@
 import json
 import re
 
-from member import check, free_port
-from processes import await_that
+from member import MemberProcess, check, free_port
+from processes import PATIENCE_SECONDS, await_that
 
 NAMES = ("node1", "node2", "node3")
 
@@ -24,11 +24,11 @@ def plain_flags(folder, name):
 class Members:
     """`flags` has the flags of each member by its name. `credentials` are flags of etcdppctl."""
 
-    def __init__(self, lab, program, flags, credentials=()):
-        self.lab, self.credentials = lab, credentials
+    def __init__(self, lab, program, flags, credentials=(), prefix=()):
+        self.lab, self.credentials, self.prefix = lab, credentials, prefix
         cluster = ",".join(f"{name}={each['initial-advertise-peer-urls']}" for name, each in flags.items())
         self.flags = {name: each | {"initial-cluster": cluster} for name, each in flags.items()}
-        self.processes, self.ready_before = {}, {}
+        self.running = {}
         for name in flags:
             self.start(name, program)
         self.await_health()
@@ -45,31 +45,26 @@ class Members:
         return ",".join(self.flags[name]["advertise-client-urls"] for name in names or self.flags)
 
     def start(self, name, program):
-        self.ready_before[name] = self.times_ready(name)
-        self.processes[name] = self.lab.start(name, program, self.flags[name])
-
-    def times_ready(self, name):
-        log = self.lab.folder / f"{name}.log"
-        return log.read_bytes().count(b"ready to serve client requests") if log.exists() else 0
+        lab, how = self.lab, {"env": self.lab.environment, "cwd": self.lab.folder}
+        member = MemberProcess(lab.programs[program], self.flags[name], lab.folder / f"{name}.log", self.prefix, **how)
+        self.running[name] = lab.cleanup.enter_context(member)
 
     def stop(self, name, kill=False):
-        process = self.processes.pop(name)
-        (process.kill if kill else process.terminate)()
-        await_that(f"{name} ends", lambda: process.poll() is not None)
+        self.running.pop(name).end(kill, PATIENCE_SECONDS)
 
     def arguments(self, *words):
         """The arguments of etcdppctl for a command to the members that run."""
-        return ["--endpoints", self.endpoints(*self.processes), "--command-timeout=30s", *self.credentials, *words]
+        return ["--endpoints", self.endpoints(*self.running), "--command-timeout=30s", *self.credentials, *words]
 
     def ctl(self, *words):
         return self.lab.run("etcdppctl", *self.arguments(*words))
 
     def await_health(self):
         def healthy():
-            for name, process in self.processes.items():
-                assert process.poll() is None, f"{name} has ended; see {name}.log"
+            for name, member in self.running.items():
+                assert member.process.poll() is None, f"{name} has ended; see {name}.log"
             # etcdppctl tries TLS at a port that stays silent, and the member would log that as a protocol error.
-            if any(self.times_ready(name) == self.ready_before.get(name, 0) for name in self.processes):
+            if not all(member.has_served() for member in self.running.values()):
                 return False
             return self.lab.attempt("etcdppctl", *self.arguments("endpoint", "health")).returncode == 0
 
@@ -77,7 +72,7 @@ class Members:
 
     def statuses(self):
         answers = {each["Endpoint"]: each["Status"] for each in json.loads(self.ctl("endpoint", "status", "-wjson"))}
-        return {name: answers[self.endpoints(name)] for name in self.processes}
+        return {name: answers[self.endpoints(name)] for name in self.running}
 
     def leader(self):
         def name_of_leader():

@@ -15,13 +15,16 @@ import subprocess
 import time
 
 from certificates import Authority, join
-from member import ENV, encoded
+from member import ENV, MemberProcess, encoded
 from network import Machine, Network
 from small_disks import Disk
 
 PASSWORD = "open-sesame"
 # Only a failure lets this time pass.
 LIMIT_SECONDS = 240
+ENDS_WITH_US = ("setpriv", "--pdeathsig", "KILL")
+# A frozen process in the group of the caller could make the kernel send SIGHUP to all.
+APART = {"stdin": subprocess.DEVNULL, "process_group": 0}
 
 
 class Wrong(Exception):
@@ -108,11 +111,10 @@ class Member:
         return join(f"{self.world.folder}/{self.name}-{use}.pem", certificate)
 
     def start(self):
-        words = [*self.launcher, self.program, *(f"--{flag}={value}" for flag, value in self.flags.items())]
         variables = [f"{name}={value}" for name, value in self.variables.items()]
-        with open(self.log_path, "ab") as log:
-            self.log_begin = log.tell()
-            self.process = self.world.spawn([*self.machine.prefix, "env", *variables, *words], log)
+        prefix = [*ENDS_WITH_US, *self.machine.prefix, "env", *variables, *self.launcher]
+        self.last_run = MemberProcess(self.program, self.flags, self.log_path, prefix, env=self.world.env, **APART)
+        self.process = self.world.enter_context(self.last_run).process
 
     def stop(self, how=signal.SIGKILL):
         if self.runs():
@@ -139,7 +141,7 @@ class Member:
     def last_words(self):
         """The last error in the log since the start. A line that is not JSON counts as one."""
         said = ""
-        for line in self.log_path.read_bytes()[self.log_begin :].decode(errors="replace").splitlines():
+        for line in self.last_run.log().splitlines():
             if not line.startswith("{"):
                 said += line + "\n"
             elif (fields := json.loads(line))["level"] in ("error", "fatal", "panic"):
@@ -223,10 +225,7 @@ class World(contextlib.ExitStack):
         self.story.append(f"{time.monotonic() - self.began:5.1f} s  " + text.strip().replace("\n", "\n           "))
 
     def spawn(self, words, log, **how):
-        words = ["setpriv", "--pdeathsig", "KILL", *words]
-        # A frozen process in the group of the caller could make the kernel send SIGHUP to all.
-        how = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, "process_group": 0} | how
-        process = subprocess.Popen(words, env=self.env, **how)
+        process = subprocess.Popen([*ENDS_WITH_US, *words], env=self.env, stdout=log, stderr=log, **APART | how)
         self.callback(process.wait)
         self.callback(process.kill)
         return process

@@ -14,7 +14,7 @@ import sys
 import tempfile
 import threading
 
-from member import ENV, Member, check, check_equal, end, free_port, read, wait_until  # noqa: E402
+from member import ENV, Member, check, check_equal, end, free_port, wait_until  # noqa: E402
 
 CTL, SERVER = (os.path.abspath(program) for program in sys.argv[1:3])
 DOMAIN = "members.test"
@@ -22,48 +22,38 @@ NAME_SERVER = "127.0.0.153"
 CLIENT_PORTS = {}  # the name of each service for clients, with its ports
 
 
-class Newcomer:
+class Newcomer(Member):
     """A member that is told where to look, and not who the others are."""
 
     def __init__(self, folder, name, flags, port, host="127.0.0.1"):
-        self.port, self.log_path = free_port(), f"{folder}/{name}.log"
-        client, peer = f"http://127.0.0.1:{self.port}", f"http://127.0.0.1:{port}"
-        with open(self.log_path, "wb") as log:
-            self.process = subprocess.Popen([SERVER, f"--name={name}", f"--data-dir={folder}/{name}", f"--listen-client-urls={client}", f"--advertise-client-urls={client}",
-                                             f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls=http://{host}:{port}", *flags], stdout=log, stderr=log, env=ENV)
-
-    def serves(self):
-        return "ready to serve client requests" in read(self.log_path)
+        own = {"--name": name, "--initial-cluster": None, "--initial-advertise-peer-urls": f"http://{host}:{port}"}
+        super().__init__(CTL, SERVER, f"{folder}/{name}", own | flags, peer_port=port, wait=False)
 
     def members(self):
-        done = subprocess.run([CTL, "--endpoints", f"127.0.0.1:{self.port}", "member", "list"], capture_output=True, text=True, env=ENV, timeout=60)
-        return sorted(line.split(", ")[2] for line in done.stdout.splitlines())
-
-    def stop(self):
-        self.process.terminate()
-        self.process.wait(60)
+        code, text = self.ctl("member", "list")
+        return code == 0 and sorted(line.split(", ")[2] for line in text.splitlines())
 
 
 def judge(what, newcomers, names):
     for newcomer in newcomers:
-        wait_until(f"{what}: a member serves", newcomer.serves, 60, lambda n=newcomer: read(n.log_path)[-1500:])
-    wait_until(f"{what}: all members have published their names", lambda: newcomers[0].members() == names, 30, lambda: str(newcomers[0].members()))
+        wait_until(f"{what}: a member serves", newcomer.has_served, 60, newcomer.log)
+    wait_until(f"{what}: all members have published their names", lambda: newcomers[0].members() == names, 30, newcomers[0].members)
 
 
 def registry(folder):
     known = Member(CTL, SERVER, f"{folder}/registry").must_be_ready()
     check_equal("the size is set", known.ctl("put", "/_etcd/registry/token/_config/size", "3")[0], 0)
-    flags = ["--discovery-token=token", f"--discovery-endpoints=127.0.0.1:{known.port}"]
+    flags = {"--discovery-token": "token", "--discovery-endpoints": f"127.0.0.1:{known.port}"}
     newcomers = [Newcomer(folder, f"r{i}", flags, free_port()) for i in range(3)]
     judge("registry", newcomers, ["r0", "r1", "r2"])
     late = Newcomer(folder, "late", flags, free_port())
     check_equal("registry: a fourth member ends", late.process.wait(60), 1)
-    check("registry: it says why", "discovery: cluster is full" in read(late.log_path), read(late.log_path)[-500:])
-    lost = Newcomer(folder, "lost", ["--discovery-token=unknown", flags[1]], free_port())
+    check("registry: it says why", "discovery: cluster is full" in late.log(), late.log()[-500:])
+    lost = Newcomer(folder, "lost", flags | {"--discovery-token": "unknown"}, free_port())
     check_equal("registry: without a size, a member ends", lost.process.wait(60), 1)
-    check("registry: it says that, too", "size key not found" in read(lost.log_path), read(lost.log_path)[-500:])
+    check("registry: it says that, too", "size key not found" in lost.log(), lost.log()[-500:])
     for newcomer in newcomers:
-        newcomer.stop()
+        newcomer.end()
     known.end()
 
 
@@ -124,14 +114,14 @@ def dns(folder):
     """Runs in a mount namespace with its own /etc/resolv.conf."""
     ports = [free_port() for _ in range(3)]
     answer_names(ports)
-    newcomers = [Newcomer(folder, f"d{i}", [f"--discovery-srv={DOMAIN}"], port, f"host{i}.{DOMAIN}") for i, port in enumerate(ports)]
+    newcomers = [Newcomer(folder, f"d{i}", {"--discovery-srv": DOMAIN}, port, f"host{i}.{DOMAIN}") for i, port in enumerate(ports)]
     judge("DNS", newcomers, ["d0", "d1", "d2"])
     clients(newcomers)
-    stranger = Newcomer(folder, "stranger", [f"--discovery-srv={DOMAIN}"], free_port())
+    stranger = Newcomer(folder, "stranger", {"--discovery-srv": DOMAIN}, free_port())
     check_equal("DNS: who is not in the records ends", stranger.process.wait(60), 1)
-    check("DNS: it says why", "cannot find local etcd member" in read(stranger.log_path), read(stranger.log_path)[-500:])
+    check("DNS: it says why", "cannot find local etcd member" in stranger.log(), stranger.log()[-500:])
     for newcomer in newcomers:
-        newcomer.stop()
+        newcomer.end()
 
 
 def main():

@@ -17,7 +17,7 @@ import sys
 import tempfile
 
 from certificates import Authority, client_context, client_flags, ctl_flags, peer_flags
-from member import ENV, check, check_equal, end, free_port, read, wait_until
+from member import ENV, MemberProcess, check, check_equal, end, free_port
 from tls_members import get
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
@@ -31,7 +31,6 @@ class Machine:
     def __init__(self, work, name):
         self.work, self.name, self.data = work, name, os.path.join(work, name)
         self.client, self.peer, self.extra = free_port(), free_port(), free_port()
-        self.log_path = self.data + ".log"
 
     def addresses(self, scheme, listen="127.0.0.1", advertise="127.0.0.1"):
         return {
@@ -45,25 +44,19 @@ class Machine:
         }
 
     def launch(self, flags, variables):
-        with open(self.log_path, "wb") as log:
-            command = [os.path.join(self.work, "etcd"), *(f"{flag}={value}" for flag, value in flags.items())]
-            return subprocess.Popen(command, env=ENV | variables, stdout=log, stderr=log)
+        self.last_run = MemberProcess(os.path.join(self.work, "etcd"), flags, self.data + ".log", env=ENV | variables)
+        return self.last_run
 
     @contextlib.contextmanager
     def running(self, flags, variables=None):
-        process = self.launch(flags, variables or {})
-        try:
-            ready = "ready to serve client requests"
-            wait_until(f"{self.name} starts or ends", lambda: ready in self.log() or process.poll() is not None, 120)
-            if not check(f"{self.name} serves", ready in self.log(), self.log()):
+        with self.launch(flags, variables or {}) as member:
+            if not check(f"{self.name} serves", member.await_ready(), self.log()):
                 end()
             yield
-        finally:
-            process.terminate()
-            process.wait(60)
+            member.end()
 
     def log(self):
-        return read(self.log_path)
+        return self.last_run.log()
 
     def setting(self, name):
         """A value that is in force, from the log."""
@@ -213,7 +206,7 @@ def bitnami(work, tls):
     # A takeover is refused while etcd has its log locked.
     with open(max(glob.glob(m.data + "/member/wal/0*.wal")), "r+b") as segment:
         fcntl.lockf(segment, fcntl.LOCK_EX)
-        check_equal("bitnami: a refused takeover", m.launch({}, variables).wait(120), 1)
+        check_equal("bitnami: a refused takeover", m.launch({}, variables).process.wait(120), 1)
     check("bitnami: the refusal says why", "cannot be taken over" in m.log(), m.log())
     check("bitnami: the script would keep the data", not DEADLY.search(m.log()), m.log())
     with m.running({}, variables):

@@ -12,11 +12,11 @@ import urllib.error
 import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "bench"))
+from sides.member_process import START_SECONDS, MemberProcess  # noqa: E402,F401
 from sides.servers import free_port  # noqa: E402,F401  (for those who import this)
 
 # Nothing of the caller's may configure a program that is started here.
 ENV = {k: v for k, v in os.environ.items() if not k.startswith(("ETCD_", "ETCDCTL_"))}
-START_SECONDS = 120
 checks = 0
 failures = []
 
@@ -96,39 +96,22 @@ def read(path):
         return f.read()
 
 
-class Member:
+class Member(MemberProcess):
     """Started on new ports, unless told; `flags` (name: value) win over the usual ones, and None leaves one out. `ready`: it serves; else it has ended,
     which is for the caller to judge. Its log is beside its directory, or in a folder of its own. It says the same peer URL at
-    every start, nobody's unless `own_peer_url`. A `with` kills it at the end."""
+    every start, nobody's unless `own_peer_url`."""
 
     def __init__(self, ctl, server, directory, flags=(), *, port=None, peer_port=None, own_peer_url=False, env=ENV, preexec=None, wait=True, log_folder=None):
         self.ctl_program, self.directory, self.env = ctl, directory, env
         self.port, self.peer_port = port or free_port(), peer_port or free_port()
-        self.log_path = os.path.join(log_folder or os.path.dirname(directory), f"{os.path.basename(directory)}.log.{self.port}.{time.monotonic_ns()}")
+        log_path = os.path.join(log_folder or os.path.dirname(directory), f"{os.path.basename(directory)}.log.{self.port}.{time.monotonic_ns()}")
         client, peer = f"http://127.0.0.1:{self.port}", f"http://127.0.0.1:{self.peer_port}"
         said, flags = peer if own_peer_url else "http://127.0.0.1:1", dict(flags)
         arguments = {"--name": "m1", "--data-dir": directory, "--listen-client-urls": client, "--advertise-client-urls": client,
                      "--listen-peer-urls": peer, "--initial-advertise-peer-urls": said,
                      "--initial-cluster": f"{flags.get('--name', 'm1')}={said}"} | flags
-        with open(self.log_path, "wb") as log:
-            self.process = subprocess.Popen([server, *(f"{flag}={value}" for flag, value in arguments.items() if value is not None)], stdout=log, stderr=log,
-                                            env=env, preexec_fn=preexec)
+        super().__init__(server, arguments, log_path, env=env, preexec_fn=preexec)
         self.ready = wait and self.await_ready()
-
-    def log(self):
-        return read(self.log_path)
-
-    def await_ready(self):
-        """True when it serves, false when it has ended."""
-        deadline = time.monotonic() + START_SECONDS
-        while time.monotonic() < deadline:
-            if "ready to serve client requests" in self.log():
-                return True
-            if self.process.poll() is not None:
-                return False
-            time.sleep(0.02)
-        self.process.kill()
-        sys.exit(f"neither ready nor ended after {START_SECONDS} s:\n{self.log()[-3000:]}")
 
     def must_be_ready(self):
         self.ready = self.ready or self.await_ready()
@@ -155,13 +138,3 @@ class Member:
         connection = http.client.HTTPConnection("127.0.0.1", self.peer_port, timeout=60)
         connection.request(method, path, body, {"X-Etcd-Cluster-ID": f"{cluster:x}", "X-Server-Version": "3.7.4"})
         return connection
-
-    def end(self, kill=False, seconds=60):
-        (self.process.kill if kill else self.process.terminate)()
-        return self.process.wait(seconds)
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.end(kill=True)
