@@ -1,9 +1,12 @@
 """Reads, purges and damages the files of a stopped member. A log here has one small segment (docs/formats/wal.md)."""
 
-import itertools
 import os
 import shutil
 from typing import NamedTuple
+
+import raw_calls
+from frames import varint
+from segments import crc32c
 
 METADATA, ENTRY, STATE, CRC, MARKER = range(1, 6)
 # No log of a disaster is longer. The rest of a segment is zeros, which only cost time.
@@ -29,43 +32,7 @@ class Record(NamedTuple):
 
 def fields(message):
     """{number: value} of a protobuf message that has only varints and bytes."""
-    found, at = {}, 0
-
-    def varint():
-        nonlocal at
-        value = 0
-        for shift in itertools.count(0, 7):
-            value |= (message[at] & 0x7F) << shift
-            at += 1
-            if message[at - 1] < 0x80:
-                return value
-
-    while at < len(message):
-        tag, value = varint(), varint()
-        if tag & 7 == 2:
-            value, at = message[at : at + value], at + value
-        found[tag >> 3] = value
-    return found
-
-
-def encode_varint(value):
-    return bytes([value & 0x7F | 0x80]) + encode_varint(value >> 7) if value > 0x7F else bytes([value])
-
-
-def crc_of_byte(value):
-    for _ in range(8):
-        value = value >> 1 ^ (0x82F63B78 if value & 1 else 0)
-    return value
-
-
-CRC_TABLE = [crc_of_byte(value) for value in range(256)]
-
-
-def crc32c(crc, data):
-    crc ^= 0xFFFFFFFF
-    for byte in data:
-        crc = CRC_TABLE[(crc ^ byte) & 0xFF] ^ crc >> 8
-    return crc ^ 0xFFFFFFFF
+    return {number: value if isinstance(value, int) else bytes(value) for number, value in raw_calls.fields(message)}
 
 
 def segment(directory):
@@ -155,9 +122,9 @@ def purge(directory):
     for record in [*log[:2], *states[-1:], *log[cut:]]:
         if record.type != CRC:
             crc = crc32c(crc, record.data)
-        body = bytes([8, record.type, 16]) + encode_varint(crc)
+        body = bytes([8, record.type, 16]) + varint(crc)
         if record.type != CRC:
-            body += b"\x1a" + encode_varint(len(record.data)) + record.data
+            body += b"\x1a" + varint(len(record.data)) + record.data
         padding = -len(body) % 8
         frames += [len(body).to_bytes(7, "little"), bytes([0x80 | padding if padding else 0]), body, bytes(padding)]
     old = segment(directory)

@@ -7,8 +7,9 @@ import subprocess
 from pathlib import Path
 
 from guest import Guest
+from member import skip
 from processes import say
-from programs import kubernetes_programs, skip
+from programs import kubernetes_programs
 
 ROOT = Path(__file__).resolve().parents[2]
 ADDRESS = "192.0.2.1"

@@ -9,9 +9,8 @@ from pathlib import Path
 
 from control_plane import ApiServer
 from etcd_tools import etcd_tools
-from member import check, check_equal, free_port
+from member import check, check_equal, free_port, skip
 from processes import await_that, say
-from programs import skip
 from three_members import NAMES, Members
 
 # kubeadm refuses loopback. This address is reserved for documentation, and only appears in files.

@@ -4,13 +4,10 @@ import shutil
 import subprocess
 import sys
 
+from member import skip
+
 NAMES = ("kube-apiserver", "kube-controller-manager", "kubeadm", "kubectl")
 PACKAGES = ("kubernetes-server=1.34", "kubernetes-client=1.34")
-
-
-def skip(reason):
-    print(f"SKIPPED: {reason}")
-    sys.exit(77)
 
 
 def found_in(folder, names):

@@ -6,9 +6,8 @@ from pathlib import Path
 from control_plane import ApiServer
 from etcd_tools import etcd_tools
 from kubeadm_swap import kubeadm_flags
-from member import check_equal
+from member import check_equal, skip
 from processes import say
-from programs import skip
 from shadow_tour import ShadowTour
 from three_members import NAMES, Members
 

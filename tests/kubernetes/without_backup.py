@@ -7,9 +7,8 @@ from pathlib import Path
 
 from control_plane import ApiServer
 from etcd_tools import etcd_tools
-from member import check, check_equal
+from member import check, check_equal, skip
 from processes import await_that, say
-from programs import skip
 from three_members import Members, plain_flags
 
 PREFIX = "/registry/configmaps/shop/"

@@ -17,8 +17,8 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from certificates import client_context, ctl_flags
-from logged_in import QUICK_LOGINS, Users, b64
-from member import ENV, Member, check, check_equal, end, read, wait_until
+from logged_in import QUICK_LOGINS, Users
+from member import ENV, Member, check, check_equal, encoded, end, read, wait_until
 from members import metric
 from tls_members import TlsMembers
 
@@ -72,7 +72,7 @@ def writes(log):
     log.expect("a transaction", {"method": "Txn", "keys": keys, "succeeded": True})
     lease = log.ctl("lease", "grant", "600").split()[1].lstrip("0")
     log.expect("a lease", {"method": "LeaseGrant", "lease": lease, "arguments": {"TTL": 600}})
-    held = log.users.must(log.member, "lock/lock", {"name": b64("l"), "lease": int(lease, 16)})
+    held = log.users.must(log.member, "lock/lock", {"name": encoded("l"), "lease": int(lease, 16)})
     log.users.must(log.member, "lock/unlock", {"key": held["key"]})
     log.expect("a lock", {"method": "Lock", "revision": 4}, {"method": "Unlock", "revision": 5})
 
@@ -109,14 +109,14 @@ def users(log):
     log.users.log_in(log.member, "root", SECRET + "-wrong")
     log.expect("a failed login", {"method": "Authenticate", "user": "root", "result": "InvalidArgument"})
     token = log.users.log_in(log.member, "root", SECRET)
-    log.users.send(log.member, "kv/range", {"key": b64("a")}, token)
+    log.users.send(log.member, "kv/range", {"key": encoded("a")}, token)
     log.users.send(log.member, "kv/compaction", {"revision": 3}, token)
     log.expect(
         "a login, and what the user does",
         {"method": "Authenticate", "user": "root", "result": "OK"},
         {"method": "Compact", "user": "root", "arguments": {"revision": 3}},
     )
-    log.users.send(log.member, "kv/range", {"key": b64("a")}, SECRET + ".1")
+    log.users.send(log.member, "kv/range", {"key": encoded("a")}, SECRET + ".1")
     log.expect("a bad token", {"method": "Range", "user": "", "result": "Unauthenticated"})
     denied = {"user": "client", "cn": "client", "result": "PermissionDenied"}
     for command, method in (("get", "Range"), ("watch", "Watch"), ("del", "DeleteRange")):
@@ -124,7 +124,7 @@ def users(log):
         line = log.expect(f"a refused {command}", denied | {"method": method})
         check_equal("its key", line["keys"][0]["key"], "a")
     text = read(log.path)
-    check("no value, password or token", not any(word in text for word in (SECRET, b64(SECRET)[:12], token)), text)
+    check("no value, password or token", not any(word in text for word in (SECRET, encoded(SECRET)[:12], token)), text)
     check("nor in the member's log", SECRET not in log.member.log(), log.member.log())
 
 
@@ -151,7 +151,7 @@ def rotation_by_the_manual(folder):
 
     def write():
         while not rotated.is_set():
-            revisions.append(int(member.call("/v3/kv/put", {"key": b64("k")})["header"]["revision"]))
+            revisions.append(int(member.call("/v3/kv/put", {"key": encoded("k")})["header"]["revision"]))
 
     with ThreadPoolExecutor() as pool:
         writers = [pool.submit(write) for _ in range(2)]

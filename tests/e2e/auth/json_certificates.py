@@ -11,8 +11,8 @@ import tempfile
 from contextlib import ExitStack
 
 from certificates import client_context
-from logged_in import QUICK_LOGINS, Users, b64
-from member import Member, check, check_equal, end, read, wait_until
+from logged_in import QUICK_LOGINS, Users
+from member import Member, check, check_equal, encoded, end, read, wait_until
 from tls_members import TlsMembers, get
 from web_socket import WebSocket
 
@@ -20,7 +20,7 @@ CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 FLAG = "--grpc-gateway-cert-auth"
 DENIED, NOBODY = "etcdserver: permission denied", "etcdserver: user name is empty"
 FRIEND, STRANGER = "https://friend.test:8443", "https://stranger.test"
-OWN, FOREIGN = {"key": b64("ann/k")}, {"key": b64("other")}
+OWN, FOREIGN = {"key": encoded("ann/k")}, {"key": encoded("other")}
 
 
 class Client:
@@ -94,13 +94,13 @@ def named_pages(members, ann):
 
 def locks(ann):
     lease = ann.call("/v3/lease/grant", {"TTL": 600})["ID"]
-    held = ann.call("/v3/lock/lock", {"name": b64("ann/lock"), "lease": lease})
+    held = ann.call("/v3/lock/lock", {"name": encoded("ann/lock"), "lease": lease})
     check("a lease is renewed", "result" in ann.call("/v3/lease/keepalive", {"ID": lease}))
     check_equal("a lock", ann.error("/v3/lock/unlock", {"key": held["key"]}), None)
-    won = ann.call("/v3/election/campaign", {"name": b64("ann/post"), "lease": lease})
+    won = ann.call("/v3/election/campaign", {"name": encoded("ann/post"), "lease": lease})
     check_equal("an election", ann.error("/v3/election/resign", {"leader": won["leader"]}), None)
     for path in ("/v3/lock/lock", "/v3/election/campaign"):
-        check_equal(f"{path} of another user", ann.error(path, {"name": b64("other"), "lease": lease}), DENIED)
+        check_equal(f"{path} of another user", ann.error(path, {"name": encoded("other"), "lease": lease}), DENIED)
 
 
 def audit_log(path):

@@ -17,8 +17,8 @@ import subprocess
 
 from certificates import client_context, ctl_flags
 from etcd_tools import etcd_tools
-from logged_in import BUCKETS, QUICK_LOGINS, Users, auth_rows, b64
-from member import ENV, check, check_equal, end, skip, wait_until
+from logged_in import BUCKETS, QUICK_LOGINS, Users, auth_rows
+from member import ENV, check, check_equal, encoded, end, skip, wait_until
 from tls_members import TlsMembers
 
 USERS, ROLES, LEASES, LETTERS = ["ann", "bob", "eve"], ["r", "s", "t"], [1, 2, 3], "abcdef"
@@ -39,11 +39,11 @@ class Requests:
         range_end = self.pick(ends)
         if not self.is_37 and "a" <= range_end <= key:
             range_end = ""
-        return {"key": b64(key), "range_end": b64(range_end)}
+        return {"key": encoded(key), "range_end": encoded(range_end)}
 
     def a_put(self):
         extra = self.pick([{}, {}, {"lease": self.pick(LEASES)}, {"prev_kv": True}, {"ignore_lease": True}])
-        return {"key": b64(self.pick(LETTERS)), "value": b64(str(self.random.random()))} | extra
+        return {"key": encoded(self.pick(LETTERS)), "value": encoded(str(self.random.random()))} | extra
 
     def a_deletion(self):
         return self.a_range() | {"prev_kv": self.random.random() < 0.3}
@@ -163,7 +163,7 @@ def main():
         users.must(ours, "auth/enable", {})
         for issuer, other in (("m1", "m2"), ("m2", "m1")):
             token = users.log_in(cluster.all[issuer], "root", users.passwords["root"])
-            answer = users.send(cluster.all[other], "kv/put", {"key": b64("filler")}, token)
+            answer = users.send(cluster.all[other], "kv/put", {"key": encoded("filler")}, token)
             check(f"{other} accepts a token of {issuer}", "header" in answer, answer)
         for number in range(options.rounds):
             if not cluster.play(number):

@@ -14,8 +14,8 @@ import sys
 import tempfile
 
 from etcd_tools import etcd_tools
-from logged_in import QUICK_LOGINS, Users, b64
-from member import ENV, Member, check, check_equal, end, wait_until
+from logged_in import QUICK_LOGINS, Users
+from member import ENV, Member, check, check_equal, encoded, end, wait_until
 from members import Members
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -43,12 +43,12 @@ def fill(member):
     users.add(member, "ann", "app")
     users.must(member, "auth/enable", {})
     check_equal("a write without the right", users.put(member, "ann", "other"), DENIED)
-    revision = users.must(member, "kv/put", {"key": b64(KEYS[0])}, "ann")["header"]["revision"]
+    revision = users.must(member, "kv/put", {"key": encoded(KEYS[0])}, "ann")["header"]["revision"]
     users.passwords["ann"] = "second word"
     users.must(member, "auth/user/changepw", {"name": "ann", "password": "second word"})
-    users.must(member, "auth/role/revoke", {"role": "app", "key": b64("old")})
+    users.must(member, "auth/role/revoke", {"role": "app", "key": encoded("old")})
     check_equal("a write with a revoked right", users.put(member, "ann", "old"), DENIED)
-    users.must(member, "kv/put", {"key": b64(KEYS[1])}, "ann")
+    users.must(member, "kv/put", {"key": encoded(KEYS[1])}, "ann")
     return users, revision
 
 
@@ -88,13 +88,15 @@ def after_a_kill(what, server):
     member = start(past)
     check_equal(f"{what}, restored: the keys", users.keys(member), KEYS[:1])
     token = users.log_in(member, "ann", FIRST_PASSWORD)
-    check("the old password and right are back", "header" in users.send(member, "kv/put", {"key": b64("old")}, token))
+    check(
+        "the old password and right are back", "header" in users.send(member, "kv/put", {"key": encoded("old")}, token)
+    )
     member.end()
 
     shown = run(lost, "--hex", program=os.path.join(os.path.dirname(SERVER), "waldump"))
     for command in ("auth", "buckets", "verify"):
         shown += run(command, f"{WORK}/{what}-started", program=os.path.join(os.path.dirname(SERVER), "mvccdump"))
-    check(f"{what}: no tool shows a hash", "$2a$" not in shown + report and b64("$2a$04") not in shown + report)
+    check(f"{what}: no tool shows a hash", "$2a$" not in shown + report and encoded("$2a$04") not in shown + report)
     return users, lost
 
 
@@ -115,12 +117,12 @@ def with_running_member():
     root, ann = (f"--user={name}:{users.passwords[name]}" for name in ("root", "ann"))
     run("snapshot", "save", snapshot, endpoint, root)
     for words in ((root,), (ann,), (ann, "--from", snapshot)):
-        users.must(member, "kv/deleterange", {"key": b64("app/"), "range_end": b64("app0")})
+        users.must(member, "kv/deleterange", {"key": encoded("app/"), "range_end": encoded("app0")})
         run("undelete", "--prefix", "app/", endpoint, *words)
         check_equal(f"undelete {words}", users.keys(member), KEYS)
 
     lease = users.must(member, "lease/grant", {"TTL": 1})["ID"]
-    users.call(member, "root", "kv/put", {"key": b64("leased"), "lease": lease})
+    users.call(member, "root", "kv/put", {"key": encoded("leased"), "lease": lease})
     wait_until("a lease with a key expires", lambda: users.keys(member) == KEYS, 120)
     member.end()
     run("snapshot", "restore", snapshot, "--data-dir", restored)

@@ -31,8 +31,7 @@ from datetime import datetime
 from pathlib import Path
 
 from buckets import Garage, Minio, Proxy
-from logged_in import b64
-from member import ENV, check, check_equal, end, wait_until
+from member import ENV, check, check_equal, encoded, end, wait_until
 from members import Members, metric
 from moments import await_archived, clock_from, moment_of, now
 
@@ -176,8 +175,8 @@ class Timeline:
 
     def write(self):
         asked_at = now()
-        written, deleted = ({"key": b64(f"key-{n}")} for n in CHANCE.sample(range(30), 2))
-        value = b64(CHANCE.randbytes(CHANCE.choice((5, 500, 20_000))).hex())
+        written, deleted = ({"key": encoded(f"key-{n}")} for n in CHANCE.sample(range(30), 2))
+        value = encoded(CHANCE.randbytes(CHANCE.choice((5, 500, 20_000))).hex())
         answer = self.call(
             "kv/txn", {"success": [{"request_put": written | {"value": value}}, {"request_delete_range": deleted}]}
         )

@@ -10,17 +10,15 @@ all three form a cluster, and agree on everything but that value.
 import http.client
 import os
 import re
-import shutil
 import subprocess
 import sys
-import tempfile
-import time
 
-from member import ENV, Member, check, end, wait_until
+from folders import work_folder
+from member import ENV, Member, check, end, run_timed, wait_until
 from members import Members, metric
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
-WORK = tempfile.mkdtemp(prefix="etcdpp-corruption-")
+WORK = work_folder()
 WRONG = "m3"
 
 
@@ -152,11 +150,5 @@ def way_back(members):
     wait_until("the cluster is well again", lambda: not members.report()["problems"], seconds=120, detail=members.report)
 
 
-try:
-    for part in (periodic_check, check_of_compactions, skipped_member, check_at_start, comparison_of_results):
-        begin = time.monotonic()
-        part()
-        print(f"{part.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
-finally:
-    shutil.rmtree(WORK, ignore_errors=True)
+run_timed(periodic_check, check_of_compactions, skipped_member, check_at_start, comparison_of_results)
 end()

@@ -7,7 +7,6 @@ acknowledged write is there, and no command was needed.
 usage: full_disks.py <etcdppctl> <etcdppd> [--all] [--file-system tmpfs|ext4|xfs] [--only WORD]
 """
 
-import argparse
 import base64
 import concurrent.futures
 import contextlib
@@ -18,18 +17,12 @@ import os
 import threading
 import time
 
-from member import check, check_equal, end, wait_until
+from member import check, check_equal, end, read_options, wait_until
 from members import Members, metric
 from small_disks import Disk, enter_namespace
 from tls_members import get
 
-parser = argparse.ArgumentParser()
-parser.add_argument("ctl")
-parser.add_argument("server")
-parser.add_argument("--all", action="store_true")
-parser.add_argument("--file-system", default="tmpfs")
-parser.add_argument("--only", default="")
-ARGS = parser.parse_args()
+ARGS = read_options(all=False, file_system="tmpfs", only="")
 enter_namespace(as_root=ARGS.file_system != "tmpfs")
 
 ETCDCTL = os.path.join(os.environ.get("ETCD_TOOLS", ""), "etcdctl")

@@ -11,9 +11,8 @@ import pathlib
 import shutil
 import sys
 import time
-import urllib.error
-import urllib.request
 
+from gateway import get
 from member import check, check_equal, end, free_port, wait_until
 from members import Members, metric, restored_from
 from tracer import Tracer
@@ -26,11 +25,7 @@ ROOT = ("--user=root:secret", "--dial-timeout=60s", "--command-timeout=60s")
 
 
 def probe(port, path):
-    try:
-        with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}", timeout=30) as response:
-            return response.status, response.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
+    return get(f"http://127.0.0.1:{port}{path}")
 
 
 def is_live_but_not_ready(port, reason):

@@ -18,16 +18,16 @@ import shutil
 import socket
 import subprocess
 import sys
-import tempfile
 import time
 
 from etcd_tools import etcd_tools
+from folders import work_folder
 from member import ENV, check, check_equal, end, free_port, read, wait_until
 from repairing import VALUE, database, spoil
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
 PAGES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "operations")
-WORK = tempfile.mkdtemp(prefix="etcdpp-pages-")
+WORK = work_folder()
 NETWORK = f"127.{os.getpid() % 250 + 1}.{os.getpid() // 250 % 250}."
 PORTS = {port: f":{free_port()}" for port in (":2379", ":2380", ":2390")}
 ID = re.compile(r"\b[0-9a-f]{16}\b")
@@ -439,7 +439,6 @@ def main():
             test(settings)
         except BrokenPage as command:
             print(f"{test.__name__} ends at: {command}")
-    shutil.rmtree(WORK, ignore_errors=True)
     end()
 
 

@@ -9,25 +9,20 @@ This test writes and deletes the objects as the API server would. tests/kubernet
 import base64
 import os
 import re
-import shutil
 import subprocess
 import sys
-import tempfile
 
+from folders import work_folder
 from kubernetes_values import damage, deployment, namespace
-from member import ENV, Member, check, check_equal, end, read, wait_until
+from member import ENV, Member, check, check_equal, encoded, end, read, wait_until
 from page import pattern, steps
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
 PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "operations", "kubernetes.md")
-WORK = tempfile.mkdtemp(prefix="etcdpp-kubernetes-page-")
+WORK = work_folder()
 DATA = WORK + "/var/lib/etcd"
 SHOP, WEB, SECRET = "/registry/namespaces/shop", "/registry/deployments/shop/web", "/registry/secrets/shop/database"
 OBJECTS = {SHOP: namespace(), WEB: deployment(0), SECRET: b"k8s:enc:aescbc:v1:key1:\xff\x00\x80"}
-
-
-def encoded(value):
-    return base64.b64encode(value.encode() if isinstance(value, str) else value).decode()
 
 
 class Shop:
@@ -106,7 +101,6 @@ def main():
             check(f"{database}: the history is there too", done.returncode == 0 and has_changes, done)
     finally:
         shop.member.end()
-        shutil.rmtree(WORK, ignore_errors=True)
     end()
 
 

@@ -7,18 +7,17 @@ usage: mvccdump_page.py <etcdppctl> <etcdppd>          (mvccdump is expected bes
 import json
 import os
 import re
-import shutil
 import subprocess
 import sys
-import tempfile
 
 from etcd_tools import etcd_tools
+from folders import work_folder
 from member import ENV, Member, check, check_equal, end, failures, read
 from page import pattern, steps
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "MVCCDUMP.md")
-WORK = tempfile.mkdtemp(prefix="etcdpp-mvccdump-page-")
+WORK = work_folder()
 PATH = os.pathsep.join([os.path.dirname(SERVER), os.path.dirname(CTL), ENV["PATH"]])
 SKIPPED = 77
 
@@ -110,15 +109,12 @@ def parts_are_served(restore, server):
 
 def main():
     tools = etcd_tools()
-    try:
-        write_directories()
-        the_page_is_right()
-        printed_commands_include_the_log()
-        parts_are_served("etcdppctl", SERVER)
-        if tools:
-            parts_are_served(os.path.join(tools, "etcdutl"), os.path.join(tools, "etcd"))
-    finally:
-        shutil.rmtree(WORK, ignore_errors=True)
+    write_directories()
+    the_page_is_right()
+    printed_commands_include_the_log()
+    parts_are_served("etcdppctl", SERVER)
+    if tools:
+        parts_are_served(os.path.join(tools, "etcdutl"), os.path.join(tools, "etcd"))
     if not tools and not failures:
         print("SKIPPED: without Go, there is no real etcd to serve the snapshots; the other checks have passed")
         sys.exit(SKIPPED)

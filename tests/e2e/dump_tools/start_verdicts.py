@@ -6,7 +6,6 @@ usage: start_verdicts.py <etcdppctl> <etcdppd> [--rounds N] [--seed S]
 Each round causes every kind of damage once, at places that the seed decides.
 """
 
-import argparse
 import json
 import os
 import random
@@ -15,18 +14,13 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from logged_in import b64
-from member import ENV, Member, check, check_equal, end, wait_until
+from folders import copy, patch
+from member import ENV, Member, check, check_equal, encoded, end, read_options, wait_until
 from members import Members
 from repairing import PATIENT, segment
 from ui_page import Ui, dump
 
-parser = argparse.ArgumentParser()
-parser.add_argument("ctl", type=os.path.abspath)
-parser.add_argument("server", type=os.path.abspath)
-parser.add_argument("--rounds", type=int, default=1)
-parser.add_argument("--seed", type=int, default=1)
-ARGUMENTS = parser.parse_args()
+ARGUMENTS = read_options(rounds=1, seed=1)
 CTL, SERVER = ARGUMENTS.ctl, ARGUMENTS.server
 DATABASE, PAGE = "member/etcdpp/data.lmdb", 4096
 QUICK = {"--heartbeat-interval": 10, "--election-timeout": 100, "--snapshot-count": 20}
@@ -38,40 +32,30 @@ def run(program, *arguments):
     return subprocess.run(command, capture_output=True, text=True, errors="replace", env=ENV, check=False)
 
 
-def copy(source, target):
-    subprocess.run(["cp", "-r", "--sparse=always", source, target], check=True)
-
-
 def write_keys(directory, numbers, flags=()):
     member = Member(CTL, SERVER, str(directory), QUICK | dict(flags)).must_be_ready()
     for number in numbers:
-        puts = [{"request_put": {"key": b64(f"key-{number}-{n}"), "value": b64("v" * 200)}} for n in range(5)]
+        puts = [{"request_put": {"key": encoded(f"key-{number}-{n}"), "value": encoded("v" * 200)}} for n in range(5)]
         assert "header" in member.call("/v3/kv/txn", {"success": puts})
     member.end()
     os.truncate(segment(directory), 1 << 20)  # most of it is zeros, which take time to read
 
 
-def overwrite(path, offset, data):
-    with open(path, "r+b") as file:
-        file.seek(offset)
-        file.write(data)
-
-
 def flip_in_key(path, chance):
     data = path.read_bytes()
     at = data.rindex(b"key-%d-" % chance.randrange(60))
-    overwrite(path, at, bytes([data[at] ^ 1]))
+    patch(path, at, bytes([data[at] ^ 1]))
 
 
 def zero_page(directory, chance):
     data = (directory / DATABASE).read_bytes()
     used = [at for at in range(2 * PAGE, len(data), PAGE) if any(data[at : at + 16])]
-    overwrite(directory / DATABASE, chance.choice(used), bytes(PAGE))
+    patch(directory / DATABASE, chance.choice(used), bytes(PAGE))
 
 
 def lose_end_of_log(directory, chance):
     frames = [it for it in dump(CTL, "waldump", "--frames", segment(directory)) if it.get("type") == "entry"]
-    overwrite(segment(directory), chance.choice(frames[-20:-1])["offset"], bytes(1 << 18))
+    patch(segment(directory), chance.choice(frames[-20:-1])["offset"], bytes(1 << 18))
 
 
 def take(part, source):
@@ -91,14 +75,14 @@ def etcd_without_branches(directory, chance):
     as_of_etcd(directory, chance)
     data = (directory / "member/snap/db").read_bytes()
     branches = [at for at in range(0, len(data), PAGE) if data[at + 8 : at + 10] == b"\1\0"]
-    overwrite(directory / "member/snap/db", chance.choice(branches), bytes(PAGE))
+    patch(directory / "member/snap/db", chance.choice(branches), bytes(PAGE))
 
 
 DAMAGES = {
     "nothing": lambda *_: None,
     "a bit of a row": lambda directory, chance: flip_in_key(directory / DATABASE, chance),
     "a page": zero_page,
-    "a meta page": lambda directory, chance: overwrite(directory / DATABASE, chance.randrange(2) * PAGE, bytes(PAGE)),
+    "a meta page": lambda directory, chance: patch(directory / DATABASE, chance.randrange(2) * PAGE, bytes(PAGE)),
     "a short database": lambda directory, chance: os.truncate(directory / DATABASE, chance.randrange(3, 12) * PAGE),
     "no database": lambda directory, _: (directory / DATABASE).unlink(),
     "an older database": take(DATABASE, "older"),

@@ -15,32 +15,20 @@ import shutil
 import struct
 import subprocess
 import sys
-import tempfile
 
+from folders import work_folder
 from member import ENV, Member, check, end as end_of_test
+from segments import crc32c
 
 CTL, SERVER = sys.argv[1], sys.argv[2]
 WALDUMP = os.path.join(os.path.dirname(SERVER), "waldump")
-WORK = tempfile.mkdtemp(prefix="etcdpp-wal-damage-")
+WORK = work_folder()
 SEGMENT = "0000000000000000-0000000000000000.wal"
 BATCH = 200
 TAIL = 600  # zeros behind the end that stay, more than a sector
 random.seed(7)
 
 # --- The judge.
-
-TABLE = []
-for n in range(256):
-    for _ in range(8):
-        n = (n >> 1) ^ (0x82F63B78 if n & 1 else 0)
-    TABLE.append(n)
-
-
-def crc32c(crc, data):
-    crc ^= 0xFFFFFFFF
-    for byte in data:
-        crc = (crc >> 8) ^ TABLE[(crc ^ byte) & 0xFF]
-    return crc ^ 0xFFFFFFFF
 
 
 def fields(data):
@@ -374,14 +362,11 @@ def salvage(full, data, end):
 
 
 def main():
-    try:
-        full, young, data, end = make_members()
-        ask_waldump(data, end)
-        middle = ask_etcdppd(full, young, data, end)
-        force(full, data, end, middle)
-        salvage(full, data, end)
-    finally:
-        shutil.rmtree(WORK, ignore_errors=True)
+    full, young, data, end = make_members()
+    ask_waldump(data, end)
+    middle = ask_etcdppd(full, young, data, end)
+    force(full, data, end, middle)
+    salvage(full, data, end)
     end_of_test()
 
 

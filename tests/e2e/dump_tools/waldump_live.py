@@ -9,19 +9,18 @@ never takes the end that is just being written for damage, and never sees less t
 
 import json
 import os
-import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 
+from folders import work_folder
 from member import ENV, Member, check, end
 
 CTL, SERVER = sys.argv[1], sys.argv[2]
 WALDUMP = os.path.join(os.path.dirname(SERVER), "waldump")
-WORK = tempfile.mkdtemp(prefix="etcdpp-waldump-live-")
+WORK = work_folder()
 DATA = os.path.join(WORK, "data")
 WRITERS, PUTS, VALUE = 4, 45, 400_000  # 72 MB: more than a segment
 SECONDS = 120
@@ -86,8 +85,5 @@ def main():
     print(f"{len(shown)} puts followed; asked {asked} times meanwhile", flush=True)
 
 
-try:
-    main()
-finally:
-    shutil.rmtree(WORK, ignore_errors=True)
+main()
 end()

@@ -8,17 +8,16 @@ usage: checks.py <etcdppctl> <etcdppd> [--whole]
 
 import os
 import re
-import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 
+from folders import work_folder
 from member import ENV, Member, check, check_equal, end, wait_until
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 WHOLE = "--whole" in sys.argv
-WORK = tempfile.mkdtemp(prefix="etcdpp-checks-")
+WORK = work_folder()
 
 
 def count_keys(member):
@@ -65,7 +64,6 @@ def main():
         check_equal("the foreign key", member.ctl("get", "/etcdctl-check-perf/a")[1], "/etcdctl-check-perf/a\nb\n")
     finally:
         member.end(kill=True)
-        shutil.rmtree(WORK, ignore_errors=True)
     end()
 
 

@@ -11,13 +11,13 @@ import os
 import shutil
 import subprocess
 import sys
-import tempfile
 
 from etcd_tools import etcd_tools
+from folders import work_folder
 from member import ENV, Member, check, check_equal, end
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
-WORK = tempfile.mkdtemp(prefix="etcdpp-files-")
+WORK = work_folder()
 DATA = os.path.join(WORK, "m1.etcd")
 SNAPSHOT = os.path.join(WORK, "saved.db")
 
@@ -130,7 +130,6 @@ def main():
         check("is not created", not os.path.exists(os.path.join(WORK, "nosuch")))
     finally:
         member.end(kill=True)
-        shutil.rmtree(WORK, ignore_errors=True)
     end()
 
 

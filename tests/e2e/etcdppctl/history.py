@@ -6,14 +6,13 @@ usage: history.py <etcdppctl> <etcdppd>
 
 import json
 import os
-import shutil
 import sys
-import tempfile
 
+from folders import work_folder
 from member import Member, check, check_equal, end
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
-WORK = tempfile.mkdtemp(prefix="etcdpp-history-")
+WORK = work_folder()
 
 
 def lines(member, *arguments):
@@ -85,7 +84,6 @@ def main():
         check("a member that does not answer", code == 1 and "context deadline exceeded" in text, text)
     finally:
         member.end(kill=True)
-        shutil.rmtree(WORK, ignore_errors=True)
     end()
 
 

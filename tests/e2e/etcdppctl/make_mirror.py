@@ -9,16 +9,15 @@ With the real etcdctl, its mirror of the same keys is compared with ours.
 import base64
 import json
 import os
-import shutil
 import subprocess
 import sys
-import tempfile
 
 from etcd_tools import etcd_tools
+from folders import work_folder
 from member import ENV, Member, check, check_equal, end, wait_until
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
-WORK = tempfile.mkdtemp(prefix="etcdpp-mirror-")
+WORK = work_folder()
 KEYS = 2300  # three pages
 
 
@@ -111,7 +110,6 @@ def main():
     finally:
         for member in members:
             member.end(kill=True)
-        shutil.rmtree(WORK, ignore_errors=True)
     end()
 
 

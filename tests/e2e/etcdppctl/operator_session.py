@@ -13,11 +13,9 @@ import re
 import shutil
 import subprocess
 import sys
-import tempfile
-import time
-import urllib.error
-import urllib.request
 
+from folders import work_folder
+from gateway import get
 from member import ENV, Member, check_equal as check, end, free_port
 
 CTL, SERVER = sys.argv[1], sys.argv[2]
@@ -26,15 +24,11 @@ QUOTA = 16 << 20
 VALUE = "v" * 700_000
 CLIENT_PORT, PEER_PORT = free_port(), free_port()
 ENDPOINT = f"127.0.0.1:{CLIENT_PORT}"
-WORK = tempfile.mkdtemp(prefix="operator-session-")
+WORK = work_folder()
 
 
 def http(path):
-    try:
-        with urllib.request.urlopen(f"http://{ENDPOINT}{path}", timeout=10) as answer:
-            return answer.status, answer.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
+    return get(f"http://{ENDPOINT}{path}")
 
 
 def start_server():
@@ -139,7 +133,6 @@ def main():
             check("defrag --cluster", (done.returncode, f"member[http://{ENDPOINT}]" in done.stdout), (0, True))
     finally:
         server.end()
-        shutil.rmtree(WORK, ignore_errors=True)
     end()
 
 

@@ -22,6 +22,7 @@ import time
 from answers import Answer, is_help, same, same_output
 from etcd_tools import etcd_tools
 from etcdctl_lines import GROUPS
+from frames import varint
 from member import ENV, Member, check, end, free_port
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -42,15 +43,6 @@ MEANT = {
     r"user add emil < one\ntwo\n": "as above",
     r"user add emil < \n": "as above",
 }
-
-
-def varint(number):
-    """As protobuf writes it."""
-    out = []
-    while number > 127:
-        out.append(number & 127 | 128)
-        number >>= 7
-    return bytes([*out, number])
 
 
 class Pair:

@@ -12,8 +12,9 @@ import threading
 import member
 from certificates import Authority, client_flags
 from frames import PREFACE, SETTINGS, call_headers, frame, literal, message
+from gateway import get
 from member import check, check_equal, free_port, wait_until
-from proxies import Site, get, metric
+from proxies import Site, metric
 from wire import DATA, END_HEADERS, END_STREAM, GOAWAY, HEADERS, PING, PRIORITY, RST_STREAM, connect, frames_of, send
 
 HELLO = PREFACE + SETTINGS

@@ -3,11 +3,10 @@
 
 usage: hostile_http.py <etcdppctl> <etcdppd> [--only WORD] [--seconds N] [--runs N] [--tls]
 
-Each attack runs for a moment against a member of its own. What must hold: the member lives, its memory stays within 100 MB of what
+Each attack whose name contains --only runs for --seconds against a member of its own. What must hold: the member lives, its memory stays within 100 MB of what
 it takes idle (135 MB for half messages), and the honest client gets its answers. Its longest wait is printed, and bench/time_limits judges it.
 """
 
-import argparse
 import os
 import resource
 import selectors
@@ -23,7 +22,7 @@ from multiprocessing import Event, Pipe, Process
 sys.dont_write_bytecode = True
 import member
 from frames import PREFACE, SETTINGS, call_headers, frame, literal, message, request_headers, varint
-from member import check, check_memory, free_port
+from member import check, check_memory, free_port, read_options
 from over_tls import Member, secured
 
 MOST_GROWTH_MB = 100  # the median of several runs
@@ -324,13 +323,7 @@ def rss_mb(server):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("ctl")
-    parser.add_argument("server")
-    parser.add_argument("--only", default="", help="only attacks whose name contains this")
-    parser.add_argument("--seconds", type=float, default=1.0, help="of each attack")
-    parser.add_argument("--runs", type=int, default=1)
-    options = parser.parse_args()
+    options = read_options(only="", seconds=1.0, runs=1)
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, 20_000), hard))
     work = tempfile.mkdtemp(prefix="etcdpp-hostile-http-")
@@ -345,7 +338,7 @@ def main():
         figures = [attack(server, how, options.seconds, idle) for _ in range(options.runs)]
         growth, kept, wait = (statistics.median(column) for column in zip(*figures))
         print(f"{how.__name__}: {growth:.0f} MB over idle, {kept:.0f} MB afterwards", flush=True)
-        check(f"{how.__name__}: memory in most runs", growth < MOST_GROWTH_MB + EXTRA_GROWTH_MB.get(how.__name__, 0) or options.runs < 3 or sanitized(server), growth)
+        check(f"{how.__name__}: memory in most runs", growth < MOST_GROWTH_MB + EXTRA_GROWTH_MB.get(how.__name__, 0) or options.runs < 3 or member.sanitized(options.server), growth)
         member.check_time(f"the longest wait beside {how.__name__}", wait, LONGEST_WAIT)
         check(f"{how.__name__}: the member ends by the signal", server.end() == -15, server.log()[-1000:])
     if options.only in descriptors.__name__:

@@ -6,10 +6,9 @@ usage: idle_streams.py <etcdppctl> <etcdppd> [--clients N] [--keys N] [--tls]
 Each client has its own connection, with a Range, a RangeStream, a Snapshot or a Watch from the first revision. Meanwhile, a
 physical compaction, a snapshot and single reads must work, and the server's memory must stay limited. A client that loses its
 answer must get a status. Before that, the script checks that a snapshot is refused if its thread cannot be started, and that
-the member survives this.
+the member survives this. --clients counts those of each kind.
 """
 
-import argparse
 import os
 import re
 import resource
@@ -22,7 +21,7 @@ import threading
 import time
 
 sys.dont_write_bytecode = True
-from member import check, check_memory, check_time, end  # noqa: E402
+from member import check, check_memory, check_time, end, read_options  # noqa: E402
 from over_tls import Member  # noqa: E402
 from sides import slow_readers  # noqa: E402
 
@@ -128,12 +127,7 @@ def check_without_thread(member, keys):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("ctl")
-    parser.add_argument("server")
-    parser.add_argument("--clients", type=int, default=40, help="of each kind")
-    parser.add_argument("--keys", type=int, default=12_000)
-    options = parser.parse_args()
+    options = read_options(clients=40, keys=12_000)
     directory = tempfile.mkdtemp(prefix="idle-streams-")
     if os.geteuid() == 0:
         os.chown(directory, NOBODY, NOBODY)

@@ -6,7 +6,6 @@ usage: long_reads.py <etcdppctl> <etcdppd> [--keys N] [--most-ms N]
 --most-ms is the limit for an honest put or get. The measured times are printed, and bench/time_limits judges them.
 """
 
-import argparse
 import os
 import shutil
 import signal
@@ -15,16 +14,11 @@ import tempfile
 import time
 
 sys.dont_write_bytecode = True
-from member import Member, check, check_equal, check_memory, check_time, end
+from member import Member, check, check_equal, check_memory, check_time, end, read_options
 from raw_calls import PUT, RANGE, Call, Honest, fields, first, memory_mb, number, part, put_request, range_request, txn_request
 from sides.slow_readers import SlowReader
 
-parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-parser.add_argument("ctl")
-parser.add_argument("server")
-parser.add_argument("--keys", type=int, default=50_000)
-parser.add_argument("--most-ms", type=float, default=1000)
-options = parser.parse_args()
+options = read_options(keys=50_000, most_ms=1000.0)
 
 VALUE = b"the same value"
 KEYS_OF_ONE_TXN = 1500

@@ -7,7 +7,6 @@ usage: write_overload.py <etcdppctl> <etcdppd>
 """
 
 import contextlib
-import http.client
 import json
 import os
 import signal
@@ -15,6 +14,7 @@ import subprocess
 import sys
 import urllib.request
 
+from gateway import send
 from member import check, check_equal, encoded, end, wait_until
 from members import Members, metric
 from raw_calls import Call, first, put_request
@@ -31,13 +31,6 @@ FOLLOWER_FLAGS = FLAGS | {"--heartbeat-interval": "3000"}
 
 def admission(member, name):
     return metric(member, f"etcdpp_admission_{name}")
-
-
-def post(member, path, request):
-    """Sends a request to the gateway, and returns its connection without waiting."""
-    connection = http.client.HTTPConnection("127.0.0.1", member.port, timeout=120)
-    connection.request("POST", path, json.dumps(request))
-    return connection
 
 
 def count(member, prefix, **options):
@@ -63,8 +56,8 @@ def abandon_writes(member, lease):
     campaign = {"name": encoded("gone/election"), "lease": lease, "value": encoded(LARGE)}
     clients = [
         Call(member.port, b"Put", put_request(b"gone/grpc", LARGE)).socket,
-        post(member, "/v3/kv/put", {"key": encoded("gone/json"), "value": encoded(LARGE)}),
-        post(member, "/v3/election/campaign", campaign),
+        send(member, "/v3/kv/put", {"key": encoded("gone/json"), "value": encoded(LARGE)}),
+        send(member, "/v3/election/campaign", campaign),
     ]
     wait_until("three more writes wait", lambda: admission(member, "delayed_total") == delayed + 3)
     for client in clients:
@@ -77,7 +70,7 @@ def overload(member, peer, cleanup):
     long_name = "long/" + "n" * 40_000
     holder = lock_request(member, long_name)
     member.call("/v3/lock/lock", holder)
-    waiter = post(member, "/v3/lock/lock", lock_request(member, long_name))
+    waiter = send(member, "/v3/lock/lock", lock_request(member, long_name))
     wait_until("the second contender waits", lambda: metric(member, "etcd_debugging_mvcc_watcher_total") == 2)
 
     peer.process.send_signal(signal.SIGSTOP)

@@ -11,8 +11,9 @@ import random
 import struct
 import tarfile
 
+from folders import patch
 from member import check
-from robustness import Server, copy, database_of, filled, fresh, judge_refusal, patch, refused, run, wal_of
+from robustness import Server, copy, database_of, filled, fresh, judge_refusal, refused, run, wal_of
 from segments import frames
 
 SAMPLES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "samples", "etcd", "wal-damage")

@@ -10,18 +10,17 @@ everything that was acknowledged is there at the next start. A slow one is logge
 import json
 import os
 import re
-import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 
+from folders import work_folder
 from member import ENV, Member, check, end, read, wait_until
 from tracer import SEGMENT, Tracer
 
 CTL, SERVER = sys.argv[1], sys.argv[2]
-WORK = tempfile.mkdtemp(prefix="etcdpp-failing-disk-")
+WORK = work_folder()
 SECONDS = 60
 
 
@@ -114,8 +113,5 @@ def main():
     floods()
 
 
-try:
-    main()
-finally:
-    shutil.rmtree(WORK, ignore_errors=True)
+main()
 end()

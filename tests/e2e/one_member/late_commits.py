@@ -10,10 +10,9 @@ import subprocess
 import sys
 import tempfile
 import time
-import urllib.error
-import urllib.request
 from contextlib import ExitStack
 
+from gateway import get
 from member import ENV, Member, check, check_equal, check_time, end, wait_until
 from members import metric
 from tracer import Tracer
@@ -47,11 +46,7 @@ def lags(member):
 
 
 def readiness(member):
-    try:
-        with urllib.request.urlopen(f"http://127.0.0.1:{member.port}/readyz", timeout=60) as answer:
-            return answer.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.read().decode()
+    return get(f"http://127.0.0.1:{member.port}/readyz")[1]
 
 
 def crash_and_stop():

@@ -4,12 +4,11 @@
 usage: quiet_watchers.py <etcdppctl> <etcdppd>
 """
 
-import http.client
-import json
 import os
 import sys
 import time
 
+from gateway import send
 from member import check, check_time, encoded, end
 from members import Members
 
@@ -31,10 +30,8 @@ def under(prefix):
 
 
 def watch(member, prefixes, **options):
-    requests = (under(prefix) | options for prefix in prefixes)
-    connection = http.client.HTTPConnection("127.0.0.1", member.port, timeout=120)
-    connection.request("POST", "/v3/watch", "".join(json.dumps({"create_request": it}) for it in requests))
-    return connection.getresponse()
+    requests = ({"create_request": under(prefix) | options} for prefix in prefixes)
+    return send(member, "/v3/watch", *requests).getresponse()
 
 
 def check_served(what, member, stream, prefixes):

@@ -5,16 +5,16 @@ or docs/COMPATIBILITY.md names the difference. Calls through the subcommands get
 usage: request_forms.py <etcdppctl> <etcdppd> [--seed N] [--mixtures N] [--tls-share X]
 
 Each variation of support/odd_requests.py is sent alone. Then the seed mixes up to five of them.
+--tls-share is the share of the requests that are also sent with TLS.
 """
 
-import argparse
 import collections
 import os
 from random import Random
 
 import member
 from certificates import Authority, client_flags
-from member import check, check_equal, free_port, read
+from member import check, check_equal, free_port, read, read_options
 from odd_requests import CALL, HTTP1, KEY, KINDS, UNREAD, VALUE, VARIATIONS, WEB2, Request
 from proxies import Site
 from wire import REFUSED, ask_http1, ask_http2, connect
@@ -83,13 +83,7 @@ def compare(kind, variations, random, ports, counts, tls_share):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("ctl")
-    parser.add_argument("server")
-    parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--mixtures", type=int, default=100)
-    parser.add_argument("--tls-share", type=float, default=0.2, help="of the requests, which are also sent with TLS")
-    options = parser.parse_args()
+    options = read_options(seed=1, mixtures=100, tls_share=0.2)
     manual = read(MANUAL)
     for words in {words for v in VARIATIONS for words in (v.laxer, v.stricter)}:
         check(f"the manual says: {words}", words in manual)

@@ -12,17 +12,17 @@ import socket
 import subprocess
 import sys
 import tarfile
-import tempfile
 import time
 import urllib.request
 
 import member
-from member import Member, check, check_equal, free_port
+from folders import work_folder
+from member import Member, check, check_equal, free_port, run_timed
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
 REPOSITORY = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..")
 SAMPLES = os.path.join(REPOSITORY, "tests", "samples", "etcd")
-WORK = tempfile.mkdtemp(prefix="etcdpp-starts-")
+WORK = work_folder()
 
 
 def skip(what, why):
@@ -229,11 +229,5 @@ def permissions():
             refused.end()
 
 
-try:
-    for part in (systemd, configuration_file, flags, field_directories, left_by_a_power_cut, permissions):
-        begin = time.monotonic()
-        part()
-        print(f"{part.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
-finally:
-    shutil.rmtree(WORK, ignore_errors=True)
+run_timed(systemd, configuration_file, flags, field_directories, left_by_a_power_cut, permissions)
 member.end()

@@ -5,10 +5,10 @@ usage: streams_at_shutdown.py <etcdppctl> <etcdppd>
 """
 
 import contextlib
-import http.client
 import json
 import subprocess
 
+from gateway import send
 from member import check, check_equal, encoded, wait_until
 from members import metric
 from restoring import at, run_parts, start
@@ -16,12 +16,6 @@ from web_socket import WebSocket
 
 UNAVAILABLE = 14
 WATCH = {"create_request": {"key": encoded("key")}}
-
-
-def post(member, path, request):
-    connection = http.client.HTTPConnection("127.0.0.1", member.port, timeout=60)
-    connection.request("POST", path, json.dumps(request))
-    return connection
 
 
 def lock_request(member):
@@ -36,9 +30,9 @@ def open_requests_end():
     member = start(at("member")).must_be_ready()
     member.call("/v3/lock/lock", lock_request(member))
     with contextlib.ExitStack() as site:
-        lock = post(member, "/v3/lock/lock", lock_request(member))
+        lock = send(member, "/v3/lock/lock", lock_request(member))
         wait_until("a contender waits", lambda: metric(member, "etcd_debugging_mvcc_watcher_total") > 0)
-        http1 = post(member, "/v3/watch", WATCH).getresponse()
+        http1 = send(member, "/v3/watch", WATCH).getresponse()
         url = f"http://127.0.0.1:{member.port}/v3/watch"
         command = ["curl", "-sSN", "--max-time", "120", "--http2-prior-knowledge", url, "-d", json.dumps(WATCH)]
         http2 = site.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE))

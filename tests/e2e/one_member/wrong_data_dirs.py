@@ -9,19 +9,12 @@ import shutil
 import struct
 import tarfile
 
+from folders import patch
 from member import check
-from robustness import Server, copy, database_of, filled, fresh, patch, refused, run, wal_of
+from robustness import Server, copy, database_of, filled, fresh, refused, run, wal_of
+from segments import crc32c
 
 SAMPLES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "samples", "etcd")
-
-
-def crc32c(data):
-    crc = 0xFFFFFFFF
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = (crc >> 1) ^ (0x82F63B78 if crc & 1 else 0)
-    return crc ^ 0xFFFFFFFF
 
 
 def own_row(path, name, value):
@@ -30,7 +23,7 @@ def own_row(path, name, value):
         data = f.read()
     name = name.encode()
     body = struct.pack(">Q", value)
-    row = body + b"\x01" + struct.pack("<I", crc32c(b"\x00" + name + body + b"\x01"))
+    row = body + b"\x01" + struct.pack("<I", crc32c(0, b"\x00" + name + body + b"\x01"))
     at, changed = data.find(name), 0
     while at >= 0:
         if data[at + len(name) + 8:at + len(name) + 9] == b"\x01":

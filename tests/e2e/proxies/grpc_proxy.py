@@ -10,8 +10,9 @@ import signal
 import sys
 
 from certificates import LOOPBACK, Authority, client_context, client_flags, ctl_flags
+from gateway import get
 from member import check, check_equal, end, free_port, wait_until
-from proxies import Site, await_events, await_watchers, get, metric, put
+from proxies import Site, await_events, await_watchers, metric, put
 
 UPSTREAM = "etcd_debugging_mvcc_watcher_total"
 

@@ -9,9 +9,10 @@ import signal
 import sys
 
 from certificates import LOOPBACK, Authority, client_flags, ctl_flags, join
-from logged_in import QUICK_LOGINS, Users, b64
-from member import check, check_equal, end, free_port, wait_until
-from proxies import Site, await_events, await_watchers, get, put
+from gateway import get
+from logged_in import QUICK_LOGINS, Users
+from member import check, check_equal, encoded, end, free_port, wait_until
+from proxies import Site, await_events, await_watchers, put
 
 
 def watch_responses(member):
@@ -41,7 +42,7 @@ def large_responses(site, name, member):
     other = site.watch(proxy.address, "small")
     await_watchers(proxy, 1)
     revisions = [put(member, b"large/%d" % n, bytes(600_000)) for n in range(5)]
-    deleted = member.call("/v3/kv/deleterange", {"key": b64("large/"), "range_end": b64("large0")})
+    deleted = member.call("/v3/kv/deleterange", {"key": encoded("large/"), "range_end": encoded("large0")})
     revisions += [int(deleted["header"]["revision"])] * 5
     large = site.watch(proxy.address, "large/", "--prefix", "--prev-kv", f"--rev={revisions[0]}")
     await_events(f"{name}: responses above --max-recv-bytes arrive", [large], revisions)
@@ -64,7 +65,7 @@ def ended_token(site):
     users.must(member, "auth/user/changepw", {"name": "ann", "password": "new"})
     check("the token has ended", "invalid auth token" in str(users.send(member, "kv/range", {"key": "aw=="}, token)))
     slow.send_signal(signal.SIGSTOP)
-    request = {"key": b64("k"), "value": b64("x" * 400_000)}
+    request = {"key": encoded("k"), "value": encoded("x" * 400_000)}
     revisions = [int(users.must(member, "kv/put", request)["header"]["revision"]) for _ in range(12)]
     await_events("a stopped client holds up no other with its token", [fast], revisions)
     slow.send_signal(signal.SIGCONT)

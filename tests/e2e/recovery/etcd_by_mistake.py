@@ -9,12 +9,12 @@ import re
 import shutil
 
 from etcd_tools import etcd_tools
+from folders import contents
 from member import check, check_equal, skip
-from restoring import CTL, WORK, at, contents, run, run_parts, save_member, serves_keys, start, succeeds
+from restoring import CTL, at, run, run_parts, save_member, serves_keys, start, succeeds
 
 TOOLS = etcd_tools()
 if not TOOLS:
-    shutil.rmtree(WORK)
     skip("there is no Go to build the real etcd")
 ETCD = os.path.join(TOOLS, "etcd")
 

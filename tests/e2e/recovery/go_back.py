@@ -8,7 +8,6 @@ revisions are restored, and each must be what the model had after it. Other part
 away, and bring a deleted prefix back.
 """
 
-import argparse
 import base64
 import datetime
 import glob
@@ -19,22 +18,18 @@ import random
 import re
 import shutil
 import subprocess
-import tempfile
 import threading
 import time
 
 from etcd_tools import etcd_tools
-from member import ENV, Member, check, check_equal, end, wait_until
+from folders import work_folder
+from gateway import Gateway
+from member import ENV, Member, check, check_equal, encoded, end, read_options, run_timed, wait_until
 from moments import await_archived, databases, pieces
 
-parser = argparse.ArgumentParser()
-parser.add_argument("ctl", type=os.path.abspath)
-parser.add_argument("server", type=os.path.abspath)
-parser.add_argument("--restores", type=int, default=12)
-parser.add_argument("--seed", type=int, default=1)
-OPTIONS = parser.parse_args()
+OPTIONS = read_options(restores=12, seed=1)
 CTL, SERVER = OPTIONS.ctl, OPTIONS.server
-WORK = tempfile.mkdtemp(prefix="etcdpp-go-back-")
+WORK = work_folder()
 RANDOM = random.Random(OPTIONS.seed)
 REVISIONS = 2000
 # In seconds. The machine may be busy.
@@ -57,24 +52,7 @@ def dump(command, path):
     return [json.loads(line) for line in out.splitlines()]
 
 
-def encoded(text):
-    return base64.b64encode(text.encode()).decode()
-
-
-class Gateway:
-    """Calls methods of a member by its JSON gateway, through one connection."""
-
-    def __init__(self, member):
-        self.connection = http.client.HTTPConnection(f"127.0.0.1:{member.port}", timeout=30)
-
-    def call(self, method, **request):
-        self.connection.request("POST", f"/v3/{method}", json.dumps(request))
-        answer = self.connection.getresponse()
-        body = json.loads(answer.read())
-        if answer.status != 200:
-            raise ValueError(f"{method}: {body}")
-        return body
-
+class Client(Gateway):
     def fill_log(self, megabytes):
         """Requests that are logged, and change nothing: their condition does not hold."""
         never = [{"key": encoded("no key"), "target": "VERSION", "version": "77"}]
@@ -87,7 +65,7 @@ class History:
     """Changes a member, and knows what it has after each revision: the keys, the leases and the number of alarms."""
 
     def __init__(self, member):
-        self.gateway = Gateway(member)
+        self.gateway = Client(member)
         self.revision, self.compacted = 1, 0
         self.keys, self.leases, self.alarms = {}, {}, 0
         self.states = {}
@@ -249,7 +227,7 @@ def killed_while_it_archives():
     for round_number in range(3):
         member = Member(CTL, SERVER, directory, flags).must_be_ready()
 
-        def load(gateway=Gateway(member)):
+        def load(gateway=Client(member)):
             try:
                 gateway.fill_log(400)
             except (OSError, http.client.HTTPException):
@@ -276,7 +254,7 @@ def archive_goes_missing():
     disk, archive = at("disk"), at("disk/archive")
     os.symlink(at("not-mounted"), disk)
     member = Member(CTL, SERVER, at("alone.etcd"), {"--wal-archive": archive}).must_be_ready()
-    gateway = Gateway(member)
+    gateway = Client(member)
 
     def metric(name):
         connection = http.client.HTTPConnection(f"127.0.0.1:{member.port}", timeout=10)
@@ -367,15 +345,5 @@ def directory_of_etcd():
     check_equal("its key has the old value", [row["value"] for row in dump("export", at("real-six.etcd"))], ["value 4"])
 
 
-def main():
-    for part in (deleted_prefix, archive_that_begins_late, directory_of_etcd, random_revisions, killed_while_it_archives, archive_goes_missing):
-        begin = time.monotonic()
-        part()
-        print(f"{part.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
-
-
-try:
-    main()
-finally:
-    shutil.rmtree(WORK, ignore_errors=True)
+run_timed(deleted_prefix, archive_that_begins_late, directory_of_etcd, random_revisions, killed_while_it_archives, archive_goes_missing)
 end()

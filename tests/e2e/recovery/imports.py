@@ -7,7 +7,6 @@ Random keys with binary names and values of up to 1 MB go out of one member and 
 ETCD_TOOLS names a real etcd, it is the target of the small files, and its etcdctl prints the responses.
 """
 
-import argparse
 import base64
 import hashlib
 import json
@@ -19,15 +18,9 @@ import tempfile
 from pathlib import Path
 
 import page
-from member import ENV, Member, check, check_equal, check_memory, encoded, end, wait_until
+from member import ENV, Member, check, check_equal, check_memory, encoded, end, read_options, wait_until
 
-parser = argparse.ArgumentParser()
-parser.add_argument("ctl", type=os.path.abspath)
-parser.add_argument("server", type=os.path.abspath)
-parser.add_argument("--keys", type=int, default=3000)
-parser.add_argument("--megabytes", type=int, default=24)
-parser.add_argument("--seed", type=int, default=0)
-OPTIONS = parser.parse_args()
+OPTIONS = read_options(keys=3000, megabytes=24, seed=0)
 BIN = Path(OPTIONS.ctl).parent
 ETCD = os.environ.get("ETCD_TOOLS")
 PAGE = Path(__file__).resolve().parents[3] / "docs/operations/import.md"

@@ -5,7 +5,6 @@ usage: killed_member.py <etcdppctl> <etcdppd>          (mvccdump and waldump are
 """
 
 import base64
-import hashlib
 import json
 import os
 import re
@@ -13,15 +12,15 @@ import shlex
 import shutil
 import subprocess
 import sys
-import tempfile
 
 from etcd_tools import etcd_tools
+from folders import contents, patch, work_folder
 from member import ENV, Member, check, check_equal, end, failures, read, wait_until
 from members import Members
 from segments import frames
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
-WORK = tempfile.mkdtemp(prefix="etcdpp-killed-member-")
+WORK = work_folder()
 PATH = os.pathsep.join([os.path.dirname(SERVER), os.path.dirname(CTL), ENV["PATH"]])
 NEVER = {"--backend-batch-interval": "1h"}
 KEYS = [f"key{n}" for n in range(10, 40)]
@@ -63,15 +62,6 @@ def keys_in(path, flags="--database-only"):
     return [json.loads(line)["key"] for line in succeeds(f"mvccdump export {flags} {path}").stdout.splitlines()]
 
 
-def contents(directory):
-    found = {}
-    for folder, _, names in os.walk(os.path.join(WORK, directory)):
-        for name in names:
-            with open(os.path.join(folder, name), "rb") as file:
-                found[os.path.join(folder, name)] = hashlib.file_digest(file, "sha1").digest()
-    return found
-
-
 def copy(source, name):
     succeeds(f"cp -r --sparse=always {source} {name}")
     return name
@@ -109,12 +99,6 @@ def frame_of(key, directory):
         place = file.read(1 << 20).rindex(key.encode())
     at, size, padding = max(frame for frame in frames(segment)[0] if frame[0] < place)
     return segment, at, at + 8 + size + padding
-
-
-def overwrite(path, offset, data):
-    with open(path, "r+b") as file:
-        file.seek(offset)
-        file.write(data)
 
 
 def printed_command(text):
@@ -195,7 +179,7 @@ def without_the_log(undelete):
 
 def with_a_damaged_log(undelete):
     segment, begin, _ = frame_of(KEYS[20], copy("killed", "damaged"))
-    overwrite(segment, begin + 24, b"damage")
+    patch(segment, begin + 24, b"damage")
     for reader in (*READERS, "mvccdump export {}", "etcdppctl restore --dry-run {}", undelete):
         says(reader.format("damaged"), "is damaged")
     check_equal("export has the keys before the damage", keys_in("damaged", ""), KEYS[:20])
@@ -208,7 +192,7 @@ def without_the_commit_index(etcd):
         write_keys_and_kill(members.all["m1"])
         copy(shlex.quote(members.directory("m1")), "third")
     segment, _, behind = frame_of(KEYS[-1], "third")
-    overwrite(segment, behind, bytes(1 << 16))
+    patch(segment, behind, bytes(1 << 16))
 
     committed = keys_in("third", "")
     check("only committed writes are exported", committed and committed == KEYS[:-1][: len(committed)], committed)
@@ -229,24 +213,21 @@ def without_the_commit_index(etcd):
 def main():
     tools = etcd_tools()
     etcd = tools and os.path.join(tools, "etcd")
-    try:
-        os.mkdir(f"{WORK}/tmp")
-        with running("killed", NEVER) as member:
-            write_keys_and_kill(member)
-        before = contents("killed")
-        readers_warn()
-        others_apply_the_log()
-        with running("other") as other:
-            undelete = f"etcdppctl --endpoints 127.0.0.1:{other.port} undelete --prefix key --dry-run --from {{}}"
-            says(undelete.format("killed") + " --rev 31", "key39")
-            says(undelete.format("killed/member/etcdpp/data.lmdb"), "(writes: 30)")
-            without_the_log(undelete)
-            with_a_damaged_log(undelete)
-        check("the files of the member were only read", contents("killed") == before)
-        directories_keep_their_log(etcd)
-        without_the_commit_index(etcd)
-    finally:
-        shutil.rmtree(WORK, ignore_errors=True)
+    os.mkdir(f"{WORK}/tmp")
+    with running("killed", NEVER) as member:
+        write_keys_and_kill(member)
+    before = contents(f"{WORK}/killed")
+    readers_warn()
+    others_apply_the_log()
+    with running("other") as other:
+        undelete = f"etcdppctl --endpoints 127.0.0.1:{other.port} undelete --prefix key --dry-run --from {{}}"
+        says(undelete.format("killed") + " --rev 31", "key39")
+        says(undelete.format("killed/member/etcdpp/data.lmdb"), "(writes: 30)")
+        without_the_log(undelete)
+        with_a_damaged_log(undelete)
+    check("the files of the member were only read", contents(f"{WORK}/killed") == before)
+    directories_keep_their_log(etcd)
+    without_the_commit_index(etcd)
     if not etcd and not failures:
         print("SKIPPED: without Go, there is no real etcd to start after a migration; the other checks have passed")
         sys.exit(SKIPPED)

@@ -9,14 +9,13 @@ The cluster began with a snapshot, so its WAL cannot rebuild the keys. m3 missed
 import os
 import pathlib
 import re
-import shutil
 import subprocess
 import tempfile
 
 from etcd_tools import etcd_tools
-from logged_in import QUICK_LOGINS, b64
+from logged_in import QUICK_LOGINS
 from lost_cluster import CTL, SERVER, WORK, copies, solve
-from member import ENV, check, check_equal, end, wait_until
+from member import ENV, check, check_equal, encoded, end, wait_until
 from members import Members
 
 PAGE = 4096
@@ -31,7 +30,7 @@ def must(member, path, request):
 
 
 def put(member, key, value):
-    return must(member, "kv/put", {"key": b64(key), "value": b64(value)})["header"]["revision"]
+    return must(member, "kv/put", {"key": encoded(key), "value": encoded(value)})["header"]["revision"]
 
 
 def first_snapshot():
@@ -60,7 +59,7 @@ def stopped_cluster(snapshot, server, tool):
         wait_until("two members take writes", lambda: first.ctl("del", "--prefix", "deleted")[0] == 0)
         must(first, "kv/compaction", {"revision": put(first, "compacted", "here"), "physical": True})
         put(first, "last", "NEWEST")
-        must(second, "kv/range", {"key": b64("last")})
+        must(second, "kv/range", {"key": encoded("last")})
         # The follower stops first, so that no new leader adds an entry.
         status = must(first, "maintenance/status", {})
         for member in (second, first) if status["leader"] == status["header"]["member_id"] else (first, second):
@@ -125,13 +124,10 @@ def databases_of_etcd(sound):
     check("only the lack of checksums is reported", "no checksums" in losses and "are lost" not in losses, losses)
 
 
-try:
-    saved = first_snapshot()
-    own_databases(stopped_cluster(saved, SERVER, CTL))
-    if tools := etcd_tools():
-        databases_of_etcd(stopped_cluster(saved, f"{tools}/etcd", f"{tools}/etcdutl"))
-    else:
-        print("SKIPPED: the databases of etcd, which cannot be built without Go")
-finally:
-    shutil.rmtree(WORK, ignore_errors=True)
+saved = first_snapshot()
+own_databases(stopped_cluster(saved, SERVER, CTL))
+if tools := etcd_tools():
+    databases_of_etcd(stopped_cluster(saved, f"{tools}/etcd", f"{tools}/etcdutl"))
+else:
+    print("SKIPPED: the databases of etcd, which cannot be built without Go")
 end()

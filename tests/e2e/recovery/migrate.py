@@ -4,20 +4,19 @@
 usage: migrate.py <etcdppctl> <etcdppd>
 """
 
-import hashlib
 import json
 import os
 import re
 import shutil
 import subprocess
 import sys
-import tempfile
 
 from etcd_tools import etcd_tools
+from folders import contents, work_folder
 from member import ENV, Member, check, check_equal, end
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
-WORK = tempfile.mkdtemp(prefix="etcdpp-migrate-")
+WORK = work_folder()
 
 # One after the other on the same directory. The storage version is 3.7 at the beginning.
 TARGETS = """3.7|3.6|3.6|3.5|3.5|3.7|3.8|3.4|x|3|3.6.1|a.b|3.x||-3.6|3.6-rc|2.9|4.0|3.9 --force|3.9|3.8|3.7|4.0 --force|3.7|3.5 --force|3.6|3.7"""
@@ -42,16 +41,6 @@ def messages(text):
             found.append(line)
         elif re.match(r"\d{4}-.*Z\t(info|warn)\t", line) and parts[2] != "bbolt":
             found.append(" ".join(part for part in parts[2:] if not re.match(r"[\w/]+\.go:\d+$", part)))
-    return found
-
-
-def contents(directory):
-    """The hash of each file, by its name."""
-    found = {}
-    for folder, _, names in os.walk(directory):
-        for name in names:
-            with open(os.path.join(folder, name), "rb") as file:
-                found[os.path.relpath(os.path.join(folder, name), directory)] = hashlib.sha256(file.read()).hexdigest()
     return found
 
 
@@ -171,7 +160,6 @@ def main():
     finally:
         if member:
             member.end(kill=True)
-        shutil.rmtree(WORK, ignore_errors=True)
     end()
 
 

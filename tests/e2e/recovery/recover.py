@@ -142,8 +142,5 @@ def main():
     members_of_etcd()
 
 
-try:
-    main()
-finally:
-    shutil.rmtree(WORK, ignore_errors=True)
+main()
 end()

@@ -13,6 +13,7 @@ import shutil
 import subprocess
 import urllib.request
 
+from folders import contents
 from member import check, check_equal, free_port, read, wait_until
 from moments import await_archived
 from restoring import (
@@ -21,7 +22,6 @@ from restoring import (
     SHELL_ENV,
     WORK,
     at,
-    contents,
     dump,
     keys_in,
     printed,

@@ -7,29 +7,22 @@ The real etcd, etcdctl and etcdutl are those that `tests/interop/run tools` buil
 Go, their part is left out.
 """
 
-import argparse
 import json
 import os
 import random
 import shutil
 import signal
 import subprocess
-import sys
-import tempfile
 import time
 
 from etcd_tools import etcd_tools
-from member import ENV, Member, check, check_equal, end, wait_until
+from folders import work_folder
+from member import ENV, Member, check, check_equal, end, read_options, wait_until
 
-parser = argparse.ArgumentParser()
-parser.add_argument("ctl", type=os.path.abspath)
-parser.add_argument("server", type=os.path.abspath)
-parser.add_argument("--kills", type=int, default=16)
-parser.add_argument("--seed", type=int, default=1)
-OPTIONS = parser.parse_args()
+OPTIONS = read_options(kills=16, seed=1)
 CTL, SERVER = OPTIONS.ctl, OPTIONS.server
 MVCCDUMP = os.path.join(os.path.dirname(SERVER), "mvccdump")
-WORK = tempfile.mkdtemp(prefix="etcdpp-snapshots-")
+WORK = work_folder()
 RANDOM = random.Random(OPTIONS.seed)
 
 
@@ -219,17 +212,14 @@ def interrupted(snapshot, member):
 
 def main():
     print(f"seed {OPTIONS.seed}", flush=True)
-    try:
-        if tools := etcd_tools():
-            every_direction(tools)
-        member = serve(SERVER, at("large"), "a new member")
-        for n in range(60):
-            txn(member, [f"put large/{n}/{i} {RANDOM.randbytes(4000).hex()}" for i in range(100)])
-        succeeds("a larger snapshot", CTL, "--endpoints", f"127.0.0.1:{member.port}", "snapshot", "save", at("large.db"))
-        interrupted(at("large.db"), member)
-        member.end()
-    finally:
-        shutil.rmtree(WORK, ignore_errors=True)
+    if tools := etcd_tools():
+        every_direction(tools)
+    member = serve(SERVER, at("large"), "a new member")
+    for n in range(60):
+        txn(member, [f"put large/{n}/{i} {RANDOM.randbytes(4000).hex()}" for i in range(100)])
+    succeeds("a larger snapshot", CTL, "--endpoints", f"127.0.0.1:{member.port}", "snapshot", "save", at("large.db"))
+    interrupted(at("large.db"), member)
+    member.end()
     end()
 
 

@@ -11,15 +11,15 @@ import os
 import random
 import shutil
 import sys
-import tempfile
 
+from folders import work_folder
 from kubernetes_values import deployment, namespace
 from member import ENV, Member, check, check_equal, encoded, end
 from moments import await_archived, databases, pieces
 from purged_wal import read_records, write_cut_log
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
-WORK = tempfile.mkdtemp(prefix="etcdpp-undelete-")
+WORK = work_folder()
 HAS_ARCHIVE = os.path.basename(SERVER) != "etcd"
 
 
@@ -258,7 +258,6 @@ def main():
                 test(store)
         finally:
             store.end()
-    shutil.rmtree(WORK, ignore_errors=True)
     end()
 
 

@@ -1,12 +1,23 @@
-"""Clients of a member's JSON gateway, for what Member.call() cannot do."""
+"""Clients of a member's JSON gateway and HTTP pages, for what Member.call() cannot do."""
 
 import contextlib
 import http.client
 import json
 import threading
 import time
+import urllib.error
+import urllib.request
 
 REQUIRE_LEADER = {"Grpc-Metadata-Hasleader": "true"}
+
+
+def get(url, context=None):
+    """The status and the text of a page."""
+    try:
+        with urllib.request.urlopen(url, timeout=60, context=context) as answer:
+            return answer.status, answer.read().decode()
+    except urllib.error.HTTPError as error:
+        return error.code, error.read().decode()
 
 
 def send(member, path, *requests, headers=()):
@@ -19,8 +30,8 @@ def send(member, path, *requests, headers=()):
 class Gateway:
     """Makes its calls through one connection. A call that fails raises ValueError."""
 
-    def __init__(self, member, seconds=300):
-        self.connection = http.client.HTTPConnection("127.0.0.1", member.port, timeout=seconds)
+    def __init__(self, member):
+        self.connection = http.client.HTTPConnection("127.0.0.1", member.port, timeout=300)
 
     def call(self, method, **request):
         self.connection.request("POST", f"/v3/{method}", json.dumps(request))

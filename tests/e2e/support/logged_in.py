@@ -5,16 +5,12 @@ import json
 import os
 import subprocess
 
-from member import ENV
+from member import ENV, encoded
 from tls_members import get
 
 BUCKETS = ("auth", "authUsers", "authRoles")
 # bcrypt's lowest cost, so that a login takes a millisecond.
 QUICK_LOGINS = {"--bcrypt-cost": 4}
-
-
-def b64(text):
-    return base64.b64encode(text.encode()).decode()
 
 
 class Users:
@@ -51,15 +47,15 @@ class Users:
         self.passwords[user] = f"password of {user}"
 
     def grant(self, member, role, kind, key, end=""):
-        permission = {"permType": kind, "key": b64(key), "range_end": b64(end)}
+        permission = {"permType": kind, "key": encoded(key), "range_end": encoded(end)}
         self.must(member, "auth/role/grant", {"name": role, "perm": permission})
 
     def put(self, member, user, key, value=""):
         """The error, or None."""
-        return self.call(member, user, "kv/put", {"key": b64(key), "value": b64(value)}).get("message")
+        return self.call(member, user, "kv/put", {"key": encoded(key), "value": encoded(value)}).get("message")
 
     def keys(self, member):
-        found = self.must(member, "kv/range", {"key": b64("\0"), "range_end": b64("\0")})
+        found = self.must(member, "kv/range", {"key": encoded("\0"), "range_end": encoded("\0")})
         return [base64.b64decode(kv["key"]).decode() for kv in found.get("kvs", [])]
 
 

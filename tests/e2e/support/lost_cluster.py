@@ -12,12 +12,13 @@ import sys
 import tempfile
 import threading
 
+from folders import copy, work_folder
 from member import ENV, Member, check, check_equal, wait_until
 from members import Members
 from segments import frames
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
-WORK = tempfile.mkdtemp(prefix="etcdpp-lost-")
+WORK = work_folder()
 
 
 class Load:
@@ -71,11 +72,6 @@ def lose(server):
         kept = {name: copy(members.directory(name), os.path.join(folder, f"{name}.etcd")) for name in names}
     check("many writes were acknowledged", len(acknowledged) > 50, len(acknowledged))
     return kept, acknowledged
-
-
-def copy(source, target):
-    subprocess.run(["cp", "-r", "--sparse=always", source, target], check=True)
-    return target
 
 
 def copies(directories):

@@ -54,6 +54,13 @@ def check_memory(what, good, detail, program):
     return check(what, good, detail)
 
 
+def run_timed(*parts):
+    for part in parts:
+        begin = time.monotonic()
+        part()
+        print(f"{part.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
+
+
 def end():
     """What a test that has come to its end says and exits with."""
     print(f"{len(failures)} of {checks} checks failed" if failures else f"{checks} checks passed", flush=True)
@@ -81,7 +88,7 @@ def read_options(**defaults):
     for program in ("ctl", "server"):
         parser.add_argument(program, type=os.path.abspath)
     for name, default in defaults.items():
-        how = {"action": "store_true"} if default is False else {"type": str if default is None else type(default)}
+        how = {"action": "store_true"} if default is False else {"type": type(default)}
         parser.add_argument("--" + name.replace("_", "-"), default=default, **how)
     return parser.parse_args()
 

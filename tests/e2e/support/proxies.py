@@ -5,11 +5,10 @@ import json
 import os
 import subprocess
 import tempfile
-import urllib.error
-import urllib.request
 from contextlib import ExitStack
 
 from etcd_tools import etcd_tools
+from gateway import get
 from member import ENV, Member, check_equal, free_port, read, skip, wait_until
 
 READY = {"gateway": "ready to proxy client requests", "grpc-proxy": "started gRPC proxy"}
@@ -75,14 +74,6 @@ class Site(ExitStack):
             for event in json.loads(line)["Events"]
         ]
         return process
-
-
-def get(url, context=None):
-    try:
-        with urllib.request.urlopen(url, timeout=60, context=context) as answer:
-            return answer.status, answer.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
 
 
 def metric(url, name):

@@ -4,15 +4,7 @@ import os
 import struct
 
 from raw_calls import first, number, part
-
-
-def crc32c(crc, data):
-    crc ^= 0xFFFFFFFF
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
-    return crc ^ 0xFFFFFFFF
+from segments import crc32c
 
 
 def read_records(path):

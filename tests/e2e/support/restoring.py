@@ -1,20 +1,17 @@
 """What the tests of restores have in common: a working directory, a saved member, and commands that run in a shell."""
 
-import hashlib
 import json
 import os
 import re
-import shutil
 import subprocess
 import sys
-import tempfile
-import time
 
-from member import ENV, Member, check, end
+from folders import work_folder
+from member import ENV, Member, check, end, run_timed
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 MVCCDUMP = os.path.join(os.path.dirname(SERVER), "mvccdump")
-WORK = os.path.realpath(tempfile.mkdtemp(prefix="etcdpp-restoring-"))
+WORK = os.path.realpath(work_folder())
 SHELL_ENV = ENV | {"PATH": ":".join([os.path.dirname(CTL), os.path.dirname(SERVER), os.environ["PATH"]])}
 # In seconds. The machine may be busy.
 PATIENCE = 120
@@ -83,26 +80,11 @@ def write(path, text="somebody else's"):
         file.write(text)
 
 
-def contents(directory):
-    """Each name in a tree, with the hash of its file."""
-    found = {}
-    for folder, folders, names in os.walk(directory):
-        found |= {os.path.join(folder, name): None for name in folders}
-        for name in names:
-            with open(os.path.join(folder, name), "rb") as file:
-                found[file.name] = hashlib.sha256(file.read()).hexdigest()
-    return found
-
-
 def run_parts(*parts):
     try:
-        for part in parts:
-            begin = time.monotonic()
-            part()
-            print(f"{part.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
+        run_timed(*parts)
     finally:
         for process in processes:
             process.kill()
             process.wait()
-        shutil.rmtree(WORK, ignore_errors=True)
     end()

@@ -17,6 +17,7 @@ import sys
 import tempfile
 import time
 
+import folders
 import member
 from frames import varint
 from member import Member, check, wait_until
@@ -161,9 +162,7 @@ def filled(name, count=20, *flags):
 
 
 def copy(source, name):
-    path = os.path.join(WORK, name)
-    subprocess.run(["cp", "-r", "--sparse=always", source, path], check=True)
-    return path
+    return folders.copy(source, os.path.join(WORK, name))
 
 
 def wal_of(directory):
@@ -174,9 +173,3 @@ def wal_of(directory):
 
 def database_of(directory):
     return os.path.join(directory, "member", "etcdpp", "data.lmdb")
-
-
-def patch(path, offset, data):
-    with open(path, "r+b") as f:
-        f.seek(offset)
-        f.write(data)

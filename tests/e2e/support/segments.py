@@ -1,6 +1,22 @@
-"""Where the records of a log's segment lie, for tests that damage it."""
+"""Where the records of a log's segment lie, and their checksum, for tests that damage it."""
 
 import struct
+
+
+def crc_of_byte(value):
+    for _ in range(8):
+        value = value >> 1 ^ (0x82F63B78 if value & 1 else 0)
+    return value
+
+
+CRC_TABLE = [crc_of_byte(value) for value in range(256)]
+
+
+def crc32c(crc, data):
+    crc ^= 0xFFFFFFFF
+    for byte in data:
+        crc = CRC_TABLE[(crc ^ byte) & 0xFF] ^ crc >> 8
+    return crc ^ 0xFFFFFFFF
 
 
 def frames(path):

@@ -4,9 +4,8 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 
-from member import read
+from member import read, skip
 
 SEGMENT = "0000000000000000-0000000000000000.wal"
 
@@ -16,14 +15,14 @@ class Tracer:
 
     def __init__(self, member, *inject, file=f"member/wal/{SEGMENT}"):
         if shutil.which("strace") is None:
-            skip(member, "there is no strace, which makes calls fail")
+            give_up(member, "there is no strace, which makes calls fail")
         self.path = f"{member.log_path}.strace"
         command = ["strace", "-f", "-o", self.path, "-P", os.path.join(member.directory, file)]
         command += ["-e", "trace=fdatasync,fsync,write,pwrite64,pwritev", "-p", str(member.process.pid)]
         command += [word for one in inject for word in ("-e", "inject=" + one)]
         self.process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
         if "attached" not in (said := self.process.stderr.readline()):
-            skip(member, f"strace may not attach here: {said.strip()}")
+            give_up(member, f"strace may not attach here: {said.strip()}")
 
     def end(self):
         """Returns the calls that it has seen."""
@@ -33,7 +32,6 @@ class Tracer:
         return read(self.path)
 
 
-def skip(member, why):
+def give_up(member, why):
     member.end(kill=True)
-    print(f"SKIPPED: {why}")
-    sys.exit(77)
+    skip(why)

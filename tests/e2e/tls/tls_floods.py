@@ -7,7 +7,6 @@ usage: tls_floods.py <etcdppctl> <etcdppd> [--seconds N]
 From 12 seconds on, the script also sees that the member closes the silent connections.
 """
 
-import argparse
 import contextlib
 import resource
 import socket
@@ -17,7 +16,7 @@ import time
 
 from certificates import client_context
 from frames import call, message
-from member import check, check_equal, check_memory, encoded, end, skip, wait_until
+from member import check, check_equal, check_memory, encoded, end, read_options, skip, wait_until
 from raw_calls import memory_mb, part
 from tls_members import TlsMembers, is_served
 
@@ -127,11 +126,7 @@ def floods(members, member, seconds):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("ctl")
-    parser.add_argument("server")
-    parser.add_argument("--seconds", type=float, default=3)
-    options = parser.parse_args()
+    options = read_options(seconds=3.0)
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     if hard < SILENT + STALLED + 500:
         skip(f"the limit of open files is only {hard}")
