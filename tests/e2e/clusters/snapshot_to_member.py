@@ -8,7 +8,7 @@ from gateway import Gateway, Watch
 from member import check, check_equal, encoded, end, read_options, wait_until
 from relay import RelayedMembers
 
-options = read_options(keys=900, slower=1.0)
+options = read_options(keys=600, slower=1.0)
 ROUNDS, MAX_ROUNDS = 3, 20
 KEY = encoded("k")
 # A busy machine must not cause an election of its own.

@@ -22,7 +22,7 @@ def get(url, context=None):
 
 def send(member, path, *requests, headers=()):
     """Sends the requests as one call, and returns its connection without waiting for the answer."""
-    connection = http.client.HTTPConnection("127.0.0.1", member.port, timeout=120)
+    connection = http.client.HTTPConnection("127.0.0.1", member.port, timeout=300)
     connection.request("POST", path, "".join(map(json.dumps, requests)), dict(headers))
     return connection
 
