@@ -10,17 +10,29 @@ page are below a temporary one, `systemctl` starts and stops a member of this te
 import configparser
 import os
 import re
+import shutil
 import subprocess
 import sys
+import tempfile
 
-from folders import work_folder
 from member import ENV, Member, check, check_equal, end, free_port
-from page import PRELUDE, moved, pattern, steps
+from page import pattern, steps
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", "..", ".."))
-WORK = work_folder()
+WORK = tempfile.mkdtemp(prefix="etcdpp-backup-page-")
 PLACES = {place: WORK + place for place in ("/var/lib/etcd", "/var/backups/etcd", "/usr/bin", "/etc/systemd/system")}
+# Only root can give files away, and only to a user that exists.
+PRELUDE = """
+chown() { test "$1 $2" = "-R etcd:"; }
+install() { local a=(); while [ $# -gt 0 ]; do case $1 in -o|-g) shift ;; *) a+=("$1") ;; esac; shift; done; command install "${a[@]}"; }
+"""
+
+
+def moved(text):
+    for place, here in PLACES.items():
+        text = re.sub(rf"(?<![\w/-]){place}\b", here, text)
+    return text
 
 
 class Service:
@@ -39,7 +51,7 @@ class Service:
         service.optionxform = str
         service.read(os.path.join(PLACES["/etc/systemd/system"], unit))
         before = self.snapshots()
-        self.run(moved(service["Service"]["ExecStart"], PLACES))
+        self.run(moved(service["Service"]["ExecStart"]))
         check(f"{unit} saves a snapshot", len(self.snapshots()) == len(before) + 1, self.snapshots())
 
     def snapshots(self):
@@ -80,8 +92,8 @@ def main():
             if command.startswith("systemctl "):
                 service.systemctl(*command.replace("--now ", "").split()[1:])
                 continue
-            printed = service.run(moved(command, PLACES))
-            check(f"{command} prints what the page says", re.fullmatch(moved(pattern(expected), PLACES), printed), printed)
+            printed = service.run(moved(command))
+            check(f"{command} prints what the page says", re.fullmatch(moved(pattern(expected)), printed), printed)
         check("the page has its commands", len(commands) > 15, len(commands))
         check_equal("the restored member has the key", service.member.ctl("get", "saved", "--print-value-only"), (0, "yes\n"))
         cron = re.search(r"^[\d*]+ [\d*]+ \* \* \* etcd (.+)$", page, re.M).group(1)
@@ -91,14 +103,15 @@ def main():
         open(old, "w").close()
         os.utime(old, (0, 0))
         service.member.end()
-        failed = subprocess.run(["bash", "-c", f"PATH={os.path.dirname(CTL)}:$PATH; {moved(cron, PLACES)}"], capture_output=True, timeout=60,
+        failed = subprocess.run(["bash", "-c", f"PATH={os.path.dirname(CTL)}:$PATH; {moved(cron)}"], capture_output=True, timeout=60,
                                 env=ENV | {"ETCDCTL_ENDPOINTS": f"127.0.0.1:{service.port}", "ETCDCTL_COMMAND_TIMEOUT": "1s"}, check=False)
         check("without a member, the backup fails and the old one stays", failed.returncode != 0 and os.path.exists(old), failed)
         service.start("etcdppd")
-        service.run(moved(cron, PLACES))
+        service.run(moved(cron))
         check("a new backup replaces the old one", not os.path.exists(old))
     finally:
         service.member.end()
+        shutil.rmtree(WORK, ignore_errors=True)
     end()
 
 

@@ -10,18 +10,24 @@ before this test deleted the prefix of the page.
 
 import os
 import re
+import shutil
 import subprocess
 import sys
+import tempfile
 
-from folders import work_folder
 from member import ENV, Member, check, check_equal, end, free_port, read
 from moments import await_archived
-from page import PRELUDE, moved, pattern, steps
+from page import pattern, steps
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
 DOCS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs")
-WORK = work_folder()
+WORK = tempfile.mkdtemp(prefix="etcdpp-go-back-page-")
 PLACES = {place: WORK + place for place in ("/var/lib/etcd", "/var/backups", "/etc/default", "/etc/systemd/system")}
+# Only root can give files away, and only to a user that exists.
+PRELUDE = """
+chown() { test "$1 $2" = "-R etcd:"; }
+install() { local a=(); while [ $# -gt 0 ]; do case $1 in -o|-g) shift ;; *) a+=("$1") ;; esac; shift; done; command install "${a[@]}"; }
+"""
 
 
 class Page:
@@ -50,11 +56,16 @@ class Page:
         check_equal("the prefix is lost", self.member.ctl("del", "--prefix", "/shop/"), (0, "2\n"))
         await_archived(self.member)
 
+    def moved(self, text):
+        for place, here in PLACES.items():
+            text = re.sub(rf"(?<![\w/-]){place}\b", here, text)
+        return text
+
     def run(self, command):
         if self.wanted:
             command = command.replace("--to-time 10m", f"--to-time {self.wanted}")
         environment = ENV | {"PATH": ":".join([os.path.dirname(CTL), os.path.dirname(SERVER), os.environ["PATH"]]), "ETCDCTL_ENDPOINTS": f"127.0.0.1:{self.port}"}
-        done = subprocess.run(["bash", "-c", PRELUDE + moved(command, PLACES)], cwd=WORK, env=environment, text=True, timeout=120, check=False,
+        done = subprocess.run(["bash", "-c", PRELUDE + self.moved(command)], cwd=WORK, env=environment, text=True, timeout=120, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         check(f"{command} succeeds", done.returncode == 0, done.stdout)
         return done.stdout
@@ -74,10 +85,11 @@ def main():
                 page.systemctl(command.split()[1])
                 continue
             printed = page.run(command)
-            check(f"{command} prints what the page says", re.fullmatch(moved(pattern(expected), PLACES), printed), printed)
+            check(f"{command} prints what the page says", re.fullmatch(page.moved(pattern(expected)), printed), printed)
         check("the page has its commands", len(commands) > 15, len(commands))
     finally:
         page.member.end()
+        shutil.rmtree(WORK, ignore_errors=True)
     end()
 
 

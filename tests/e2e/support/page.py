@@ -2,19 +2,6 @@
 
 import re
 
-# Only root can give files away, and only to a user that exists.
-PRELUDE = """
-chown() { test "$1 $2" = "-R etcd:"; }
-install() { local a=(); while [ $# -gt 0 ]; do case $1 in -o|-g) shift ;; *) a+=("$1") ;; esac; shift; done; command install "${a[@]}"; }
-"""
-
-
-def moved(text, places):
-    """The text with the test's own folders in place of those of the page."""
-    for place, here in places.items():
-        text = re.sub(rf"(?<![\w/-]){place}\b", here, text)
-    return text
-
 
 def steps(text):
     """[(command, lines that it prints)]"""
