@@ -11,7 +11,7 @@ import subprocess
 import time
 
 import files
-from local_cluster import text
+from member import MemberProcess, encoded
 from relay import Relay
 
 # A limit for events that must come. Only a failure waits so long.
@@ -174,17 +174,14 @@ class World:
 
     def start(self, name, *flags, campaigns=True):
         client = f"http://127.0.0.1:{self.site.client_ports[name]}"
-        command = [
-            *(self.site.etcd or "etcdppd", *self.identity(name), *flags),
-            *(f"--listen-client-urls={client}", f"--advertise-client-urls={client}"),
-            f"--listen-peer-urls=http://127.0.0.1:{self.site.peer_ports[name][1]}",
-            *("--snapshot-count=5", f"--snapshot-catchup-entries={self.catch_up}"),
-        ]
+        own = {"listen-client-urls": client, "advertise-client-urls": client}
+        own |= {"listen-peer-urls": f"http://127.0.0.1:{self.site.peer_ports[name][1]}"}
+        own |= {"snapshot-count": 5, "snapshot-catchup-entries": self.catch_up}
         env = self.site.env
         if not campaigns:
             env = env | {"ETCD_ELECTION_TIMEOUT": "50000", "ETCD_INITIAL_ELECTION_TICK_ADVANCE": "false"}
-        with self.log_of(name).open("ab") as log:
-            self.running[name] = process = subprocess.Popen(command, stdout=log, stderr=log, env=env)
+        program, words = self.site.etcd or "etcdppd", [*self.identity(name), *flags]
+        self.running[name] = process = MemberProcess(program, own, self.log_of(name), words=words, env=env).process
         # A new member asks the others before it answers them. Two that start together would wait for each other.
         for _ in attempts():
             if process.poll() is not None or files.has_state(self.cluster.members[name].path):
@@ -236,7 +233,7 @@ class World:
         """Sends one new key, and returns the revision if it is acknowledged."""
         key = f"key-{next(self.numbers):05}"
         self.cluster.sent.add(key)
-        puts = [{"request_put": {"key": text(each), "value": text(f"value of {key}")}} for each in (key, CHURN)]
+        puts = [{"request_put": {"key": encoded(each), "value": encoded(f"value of {key}")}} for each in (key, CHURN)]
         if self.cluster.has_users:
             self.protected.add(key)
         if not (answer := call(self.address(name), "/v3/kv/txn", {"success": puts}, limit, "writer")):
@@ -265,14 +262,14 @@ class World:
         raise Wrong("users cannot be changed", f"{path}: {message}")
 
     def grant(self, name, key, end=""):
-        permission = {"permType": "WRITE", "key": text(key), "range_end": text(end)}
+        permission = {"permType": "WRITE", "key": encoded(key), "range_end": encoded(end)}
         self.administer(name, "role/grant", {"name": "writer", "perm": permission})
 
     def change_users(self, name):
         """Turns authentication on. Later, it leaves a grant and a refused write in the log."""
         if self.cluster.has_users:
             self.grant(name, f"unused-{next(self.numbers)}")
-            if call(self.address(name), "/v3/kv/put", {"key": text(FORBIDDEN)}, 2, "writer"):
+            if call(self.address(name), "/v3/kv/put", {"key": encoded(FORBIDDEN)}, 2, "writer"):
                 raise Wrong("a write without the right is applied")
             return
         for user in ("root", "writer"):

@@ -1,5 +1,6 @@
 """A member of a cluster of one on loopback, as an operator starts it, and checks that are counted."""
 
+import argparse
 import base64
 import http.client
 import json
@@ -11,11 +12,11 @@ import urllib.error
 import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "bench"))
+from sides.member_process import START_SECONDS, MemberProcess  # noqa: E402,F401
 from sides.servers import free_port  # noqa: E402,F401  (for those who import this)
 
 # Nothing of the caller's may configure a program that is started here.
 ENV = {k: v for k, v in os.environ.items() if not k.startswith(("ETCD_", "ETCDCTL_"))}
-START_SECONDS = 120
 checks = 0
 failures = []
 
@@ -53,6 +54,13 @@ def check_memory(what, good, detail, program):
     return check(what, good, detail)
 
 
+def run_timed(*parts):
+    for part in parts:
+        begin = time.monotonic()
+        part()
+        print(f"{part.__name__}: {time.monotonic() - begin:.1f} s", flush=True)
+
+
 def end():
     """What a test that has come to its end says and exits with."""
     print(f"{len(failures)} of {checks} checks failed" if failures else f"{checks} checks passed", flush=True)
@@ -74,6 +82,17 @@ def wait_until(what, condition, seconds=60, detail=lambda: ""):
     return check(f"{what} within {seconds} s", good, "" if good else detail())
 
 
+def read_options(**defaults):
+    """The command line of a script: `ctl`, `server`, and an option for each keyword, of the type of its default."""
+    parser = argparse.ArgumentParser(description=sys.modules["__main__"].__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    for program in ("ctl", "server"):
+        parser.add_argument(program, type=os.path.abspath)
+    for name, default in defaults.items():
+        how = {"action": "store_true"} if default is False else {"type": type(default)}
+        parser.add_argument("--" + name.replace("_", "-"), default=default, **how)
+    return parser.parse_args()
+
+
 def encoded(value):
     """Text or bytes in base64, as the JSON gateway takes them."""
     return base64.b64encode(value.encode() if isinstance(value, str) else value).decode()
@@ -84,39 +103,22 @@ def read(path):
         return f.read()
 
 
-class Member:
+class Member(MemberProcess):
     """Started on new ports, unless told; `flags` (name: value) win over the usual ones, and None leaves one out. `ready`: it serves; else it has ended,
     which is for the caller to judge. Its log is beside its directory, or in a folder of its own. It says the same peer URL at
-    every start, nobody's unless `own_peer_url`. A `with` kills it at the end."""
+    every start, nobody's unless `own_peer_url`."""
 
     def __init__(self, ctl, server, directory, flags=(), *, port=None, peer_port=None, own_peer_url=False, env=ENV, preexec=None, wait=True, log_folder=None):
         self.ctl_program, self.directory, self.env = ctl, directory, env
         self.port, self.peer_port = port or free_port(), peer_port or free_port()
-        self.log_path = os.path.join(log_folder or os.path.dirname(directory), f"{os.path.basename(directory)}.log.{self.port}.{time.monotonic_ns()}")
+        log_path = os.path.join(log_folder or os.path.dirname(directory), f"{os.path.basename(directory)}.log.{self.port}.{time.monotonic_ns()}")
         client, peer = f"http://127.0.0.1:{self.port}", f"http://127.0.0.1:{self.peer_port}"
         said, flags = peer if own_peer_url else "http://127.0.0.1:1", dict(flags)
         arguments = {"--name": "m1", "--data-dir": directory, "--listen-client-urls": client, "--advertise-client-urls": client,
                      "--listen-peer-urls": peer, "--initial-advertise-peer-urls": said,
                      "--initial-cluster": f"{flags.get('--name', 'm1')}={said}"} | flags
-        with open(self.log_path, "wb") as log:
-            self.process = subprocess.Popen([server, *(f"{flag}={value}" for flag, value in arguments.items() if value is not None)], stdout=log, stderr=log,
-                                            env=env, preexec_fn=preexec)
+        super().__init__(server, arguments, log_path, env=env, preexec_fn=preexec)
         self.ready = wait and self.await_ready()
-
-    def log(self):
-        return read(self.log_path)
-
-    def await_ready(self):
-        """True when it serves, false when it has ended."""
-        deadline = time.monotonic() + START_SECONDS
-        while time.monotonic() < deadline:
-            if "ready to serve client requests" in self.log():
-                return True
-            if self.process.poll() is not None:
-                return False
-            time.sleep(0.02)
-        self.process.kill()
-        sys.exit(f"neither ready nor ended after {START_SECONDS} s:\n{self.log()[-3000:]}")
 
     def must_be_ready(self):
         self.ready = self.ready or self.await_ready()
@@ -143,13 +145,3 @@ class Member:
         connection = http.client.HTTPConnection("127.0.0.1", self.peer_port, timeout=60)
         connection.request(method, path, body, {"X-Etcd-Cluster-ID": f"{cluster:x}", "X-Server-Version": "3.7.4"})
         return connection
-
-    def end(self, kill=False, seconds=60):
-        (self.process.kill if kill else self.process.terminate)()
-        return self.process.wait(seconds)
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.end(kill=True)
