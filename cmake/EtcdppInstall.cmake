@@ -1,11 +1,39 @@
-# `cmake --install` installs the programs, and for find_package(etcdpp) the libraries that are useful by themselves.
-# tests/install builds a small project with them.
+# `cmake --install` has two components. `programs` has the programs with their manual, completions and systemd units.
+# `libraries` has, for find_package(etcdpp), the libraries that are useful by themselves. tests/install uses both.
 
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
-install(TARGETS etcdppd etcdppctl waldump mvccdump RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}")
+# Unlike CMAKE_INSTALL_LIBDIR, this is the same for all architectures.
+set(ETCDPP_INSTALL_UNITDIR lib/systemd/system CACHE STRING "The folder for systemd's units, absolute or below the prefix")
 
+set(runnable ON)
+find_package(Python3 QUIET COMPONENTS Interpreter)
+if(CMAKE_CROSSCOMPILING AND NOT CMAKE_CROSSCOMPILING_EMULATOR)
+  set(runnable OFF)
+  message(WARNING "No man pages and completions will be installed, because the programs print them and cannot run here. "
+    "To get them, set CMAKE_CROSSCOMPILING_EMULATOR.")
+elseif(NOT Python3_FOUND)
+  message(WARNING "No man pages will be installed, because Python 3 was not found.")
+endif()
+
+# etcdpp_install_beside_programs(<folder of the built programs> <arguments of install>…)
+function(etcdpp_install_beside_programs programs)
+  install(PROGRAMS dist/backup/etcdpp-backup TYPE BIN ${ARGN})
+  install(FILES LICENSE README.md CHANGELOG.md SECURITY.md TYPE DOC ${ARGN})
+  install(DIRECTORY docs dist TYPE DOC ${ARGN}
+    PATTERN etcdpp-backup PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
+  install(CODE "set(programs [[${programs}]])" ${ARGN})
+  install(SCRIPT "${PROJECT_BINARY_DIR}/install_generated_files.cmake" ${ARGN})
+endfunction()
+configure_file(cmake/install_generated_files.cmake.in install_generated_files.cmake @ONLY)
+
+install(TARGETS etcdppd etcdppctl waldump mvccdump RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}" COMPONENT programs)
+etcdpp_install_beside_programs("$<TARGET_FILE_DIR:etcdppd>" COMPONENT programs)
+# scripts/package builds only the static programs, and takes the same files from this component.
+etcdpp_install_beside_programs("$<TARGET_FILE_DIR:static_etcdppd>" COMPONENT beside_static_programs EXCLUDE_FROM_ALL)
+
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME libraries)
 set(installed base raft proto wal bolt backend mvcc lease net transport compat)
 foreach(room IN LISTS installed)
   set_target_properties(etcdpp_${room} PROPERTIES EXPORT_NAME ${room})

@@ -10,7 +10,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
 
 option(ETCDPP_WERROR "Warnings are errors" OFF)
-option(ETCDPP_UNITY "Compile several files of a room at a time: half of the time, and more to do again after a change" OFF)
+option(ETCDPP_UNITY "Compile several files of a room at a time: half of the time, and more to do again after a change" ON)
 option(ETCDPP_FAILPOINTS "Compile the failpoints in" OFF)
 set(ETCDPP_SANITIZE "" CACHE STRING "address, undefined, thread (a list for -fsanitize)")
 
@@ -73,8 +73,11 @@ function(etcdpp_add_known_bugs room)
 endfunction()
 
 # etcdpp_add_test(<name> SOURCES … DEPS … [LABELS …] [ARGS …]) defines a doctest program, which is one
-# test for ctest.
+# test for ctest. With BUILD_TESTING=OFF it defines nothing, so whatever else names that program needs an `if`.
 function(etcdpp_add_test name)
+  if(NOT BUILD_TESTING)
+    return()
+  endif()
   cmake_parse_arguments(arg "" "" "SOURCES;DEPS;LABELS;ARGS" ${ARGN})
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE etcdpp_options ${arg_DEPS} etcdpp_doctest_main)

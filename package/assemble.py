@@ -1,7 +1,6 @@
 """Links the static programs, and makes the tarball, the Debian package and the OCI image of them, with checksums."""
 
 import argparse
-import functools
 import hashlib
 import os
 import re
@@ -14,26 +13,23 @@ import contents
 import debian_package
 import image
 import licenses
-import man_pages
 import security_updates
 from release import COMPLETIONS, Release, describe, link_etcds_names
 from shell import ROOT, copy, pack, say, write
 from static_build import PROGRAMS, Build, configured, own_architecture
 
 
-def gather(build: Build, release: Release) -> None:
-    tree = release.tree
+def gather(build: Build, release: Release, stage: Path) -> None:
+    tree, share = release.tree, build.install_beside_programs(stage) / "share"
     link_etcds_names(tree)
     for program in PROGRAMS:
-        output_of = functools.partial(build.output_of, program)
         build.strip(program, tree / program)
         (tree / program).chmod(0o755)
-        write(tree / "man/man1" / f"{program}.1", man_pages.page(program, output_of))
-        if program != "etcdppd":
-            for shell, (_, name) in COMPLETIONS.items():
-                write(tree / "completions" / shell / name.format(program), output_of("completion", shell))
-    for name in ("LICENSE", "README.md", "CHANGELOG.md", "SECURITY.md", "docs", "dist"):
-        copy(ROOT / name, tree)
+    copy(share / "man", tree)
+    for shell, (installed, _) in COMPLETIONS.items():
+        copy(share / installed, tree / "completions", shell)
+    for path in (share / "doc/etcdpp").iterdir():
+        copy(path, tree)
     licenses.collect(release.components, tree / "licenses")
     write(tree / bill_of_materials.FILE_NAME, bill_of_materials.document(release))
 
@@ -122,7 +118,7 @@ def make_packages(build: Build, options: argparse.Namespace) -> None:
         if not release.commit:
             say("this tree does not know its commit, so apt cannot order its packages; use a clone or `git archive`")
         say("collecting programs, manuals and licenses")
-        gather(build, release)
+        gather(build, release, Path(folder, "installed"))
         for kind in options.kinds:
             Path(folder, kind).mkdir()
             deliver(MAKERS[kind](release, Path(folder, kind)), output)

@@ -27,7 +27,7 @@ def add_files(release: Release, root: Path) -> None:
     copy(HERE / "deb/etcdppd.default", root / "etc/default", "etcdppd")
     for page in (tree / "man/man1").iterdir():
         write(share / "man/man1" / f"{page.name}.gz", gzip.compress(page.read_bytes(), mtime=0))
-    for shell, (folder, _) in COMPLETIONS.items():
+    for shell, (_, folder) in COMPLETIONS.items():
         copy(tree / "completions" / shell, share, folder)
     for name in ("README.md", "CHANGELOG.md", "SECURITY.md", "docs", "dist", "licenses", bill_of_materials.FILE_NAME):
         copy(tree / name, documents)

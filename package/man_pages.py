@@ -1,6 +1,12 @@
-"""Makes the man page of a program from its --help, so that the two cannot differ."""
+"""Makes the man page of a program from its --help, so that the two cannot differ. `cmake --install` runs this.
 
+usage: man_pages.py [EMULATOR...] PROGRAM
+"""
+
+import os
 import re
+import subprocess
+import sys
 from collections.abc import Callable, Iterator
 
 PURPOSES = {
@@ -63,3 +69,21 @@ def page(name: str, output_of: Callable[..., str]) -> str:
     lines += ['.SH "SEE ALSO"', *(f".BR {other} (1)," for other in PURPOSES if other != name)]
     lines.append("and the manual in /usr/share/doc/etcdpp/docs, or in the folder docs of the tarball.")
     return "\n".join(lines) + "\n"
+
+
+def main(*command: str) -> None:
+    # The programs would take these variables as their flags.
+    variables = {name: value for name, value in os.environ.items() if not name.startswith("ETCD")}
+
+    def output_of(*words: str) -> str:
+        """Includes standard error, where the server writes its usage."""
+        done = subprocess.run([*command, *words], capture_output=True, env=variables, encoding="utf-8", check=False)
+        if done.returncode != 0:
+            sys.exit(f"No man page can be made, because `{' '.join(done.args)}` failed: {done.stderr}")
+        return done.stderr + done.stdout
+
+    sys.stdout.write(page(os.path.basename(command[-1]), output_of))
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -12,11 +12,11 @@ from contents import Component
 from static_build import Build
 
 LINKS = {"etcd": "etcdppd", "etcdctl": "etcdppctl", "etcdutl": "etcdppctl"}
-# For each shell: where Debian keeps completions, and what it calls the file of a program.
+# For each shell: where `cmake --install` puts completions, and where Debian keeps them.
 COMPLETIONS = {
-    "bash": ("bash-completion/completions", "{}"),
-    "zsh": ("zsh/vendor-completions", "_{}"),
-    "fish": ("fish/vendor_completions.d", "{}.fish"),
+    "bash": ("bash-completion/completions", "bash-completion/completions"),
+    "zsh": ("zsh/site-functions", "zsh/vendor-completions"),
+    "fish": ("fish/vendor_completions.d", "fish/vendor_completions.d"),
 }
 
 

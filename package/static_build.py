@@ -1,6 +1,7 @@
 """Configures and builds the static programs, tells which files went into them, and runs them."""
 
 import functools
+import os
 import re
 import shutil
 import subprocess
@@ -38,11 +39,16 @@ class Build:
         return self.folder / "static" / name
 
     def output_of(self, name: str, *words: str) -> str:
-        """Includes standard error, where the server writes its usage."""
         emulator = [shutil.which("qemu-aarch64") or "qemu-aarch64"] if self.sysroot else []
         command = [*emulator, str(self.program(name)), *words]
         done = subprocess.run(command, capture_output=True, env={}, text=True, check=True)
         return done.stderr + done.stdout
+
+    def install_beside_programs(self, stage: Path) -> Path:
+        """Lets CMake install the manual and the completions into `stage`, and returns the prefix there."""
+        variables = ("-i", f"PATH={os.environ['PATH']}", f"DESTDIR={stage}")
+        run("env", *variables, "cmake", "--install", self.folder, "--prefix=/usr", "--component=beside_static_programs")
+        return stage / "usr"
 
     def strip(self, name: str, target: Path) -> None:
         strip = "aarch64-linux-gnu-strip" if self.sysroot else "strip"

@@ -4,6 +4,10 @@ etcdpp_add_library(auth
   DEPS etcdpp::base etcdpp::messages)
 set_target_properties(etcdpp_auth PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 
+if(NOT BUILD_TESTING)
+  return()
+endif()
+
 etcdpp_add_test(auth_test
   SOURCES src/changes_test.cc src/checks_test.cc
   DEPS etcdpp::auth)

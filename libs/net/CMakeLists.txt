@@ -129,7 +129,7 @@ etcdpp_add_test(net_tls_test
 
 etcdpp_add_test(net_client_test SOURCES src/http2/grpc_client_test.cc DEPS etcdpp::net)
 
-if(TARGET etcdpp::stubs)
+if(BUILD_TESTING)
   etcdpp_add_test(net_grpcpp_test
     SOURCES src/http2/grpcpp_test.cc src/test_client.cc
     DEPS etcdpp::net etcdpp::stubs PkgConfig::nghttp2)

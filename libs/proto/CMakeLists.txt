@@ -25,23 +25,20 @@ add_library(etcdpp::messages ALIAS etcdpp_messages)
 target_include_directories(etcdpp_messages SYSTEM PUBLIC "$<BUILD_INTERFACE:${out}>")
 target_link_libraries(etcdpp_messages PUBLIC protobuf::libprotobuf)
 
-if(gRPC_FOUND)
-  find_program(grpc_cpp_plugin grpc_cpp_plugin REQUIRED)
-  set(stub_sources)
-  foreach(schema etcdserverpb/rpc.proto v3lockpb/v3lock.proto v3electionpb/v3election.proto)
-    string(REGEX REPLACE "\\.proto$" ".grpc.pb" stem "${schema}")
-    add_custom_command(
-      OUTPUT "${out}/${stem}.cc" "${out}/${stem}.h"
-      COMMAND protobuf::protoc --grpc_out=${out} --plugin=protoc-gen-grpc=${grpc_cpp_plugin} -I ${schema_root} ${schema}
-      DEPENDS "${schema_root}/${schema}"
-      WORKING_DIRECTORY "${schema_root}" VERBATIM)
-    list(APPEND stub_sources "${out}/${stem}.cc" "${out}/${stem}.h")
-  endforeach()
-  add_library(etcdpp_stubs STATIC EXCLUDE_FROM_ALL ${stub_sources})
-  add_library(etcdpp::stubs ALIAS etcdpp_stubs)
-  target_link_libraries(etcdpp_stubs PUBLIC etcdpp::messages gRPC::grpc++)
-  etcdpp_optimize_less(etcdpp_stubs)
-endif()
+set(stub_sources)
+foreach(schema etcdserverpb/rpc.proto v3lockpb/v3lock.proto v3electionpb/v3election.proto)
+  string(REGEX REPLACE "\\.proto$" ".grpc.pb" stem "${schema}")
+  add_custom_command(
+    OUTPUT "${out}/${stem}.cc" "${out}/${stem}.h"
+    COMMAND protobuf::protoc --grpc_out=${out} --plugin=protoc-gen-grpc=${grpc_cpp_plugin} -I ${schema_root} ${schema}
+    DEPENDS "${schema_root}/${schema}"
+    WORKING_DIRECTORY "${schema_root}" VERBATIM)
+  list(APPEND stub_sources "${out}/${stem}.cc" "${out}/${stem}.h")
+endforeach()
+add_library(etcdpp_stubs STATIC EXCLUDE_FROM_ALL ${stub_sources})
+add_library(etcdpp::stubs ALIAS etcdpp_stubs)
+target_link_libraries(etcdpp_stubs PUBLIC etcdpp::messages gRPC::grpc++)
+etcdpp_optimize_less(etcdpp_stubs)
 
 # The codec for raft's structs is written by hand. Its headers need no generated class.
 etcdpp_add_library(proto

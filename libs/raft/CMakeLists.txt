@@ -28,6 +28,10 @@ etcdpp_add_library(raft
   DEPS etcdpp::base
   PRIVATE_DEPS fmt::fmt)
 
+if(NOT BUILD_TESTING)
+  return()
+endif()
+
 etcdpp_add_test(raft_test
   SOURCES src/conf_change_test.cc src/hostile_test.cc src/node_test.cc src/quorum_test.cc src/raft_log_test.cc src/raw_node_test.cc src/shortcuts_test.cc src/snapshot_test.cc src/floor_test.cc src/slow_votes_test.cc
   DEPS etcdpp::raft fmt::fmt)

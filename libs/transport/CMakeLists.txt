@@ -6,6 +6,10 @@ etcdpp_add_library(transport
   DEPS etcdpp::base etcdpp::raft etcdpp::net
   PRIVATE_DEPS etcdpp::proto)
 
+if(NOT BUILD_TESTING)
+  return()
+endif()
+
 etcdpp_add_test(transport_test
   SOURCES src/codec_test.cc src/introduction_test.cc src/prober_test.cc src/odd_peer_test.cc src/peer_server_test.cc src/transport_test.cc src/end_of_process_test.cc
   DEPS etcdpp::transport etcdpp::proto etcdpp_test_support)

@@ -12,5 +12,10 @@ endif()
 if(ETCDPP_FAILPOINTS)
   target_sources(etcdppd_objects PRIVATE failpoint_port.cc)
 endif()
+
+if(NOT BUILD_TESTING)
+  return()
+endif()
+
 etcdpp_add_test(failpoint_port_test SOURCES failpoint_port.cc failpoint_port_test.cc DEPS etcdpp::base etcdpp::net)
 target_compile_definitions(failpoint_port_test PRIVATE ETCDPP_FAILPOINTS=1)

@@ -4,6 +4,10 @@ target_link_libraries(etcdpp_waldump PUBLIC etcdpp::inspect etcdpp::history PRIV
 
 etcdpp_add_packaged_tool(waldump SOURCES main.cc DEPS etcdpp_waldump)
 
+if(NOT BUILD_TESTING)
+  return()
+endif()
+
 etcdpp_add_test(waldump_test
   SOURCES waldump_test.cc
   DEPS etcdpp_waldump)

@@ -8,6 +8,10 @@ etcdpp_add_library(objects
   DEPS etcdpp::base etcdpp::packing
   PRIVATE_DEPS etcdpp::net OpenSSL::Crypto PkgConfig::expat nlohmann_json::nlohmann_json)
 
+if(NOT BUILD_TESTING)
+  return()
+endif()
+
 etcdpp_add_test(objects_test SOURCES src/store_test.cc src/s3/s3_test.cc DEPS etcdpp::objects etcdpp::net)
 # tests/e2e/buckets/both_stores.py starts it beside a real MinIO.
 set_target_properties(objects_test PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")

@@ -125,6 +125,11 @@ def in_empty_root(work):
     check("no license of what only tests use", "doctest" not in listed, listed)
     for program, words in zip(PROGRAMS, ("data-dir", "lease grant", "frames", "history"), strict=True):
         check(f"the man page of {program}", words in read(f"{root}/opt/man/man1/{program}.1").replace("\\-", "-"))
+    for name in ("bash/etcdppctl", "zsh/_waldump", "fish/mvccdump.fish"):
+        check(f"the completion {name}", os.path.getsize(f"{root}/opt/completions/{name}"))
+    for name in ("LICENSE", "docs", "dist"):
+        check_equal(f"the copy of {name}", run("diff", "-r", f"{ROOT}/{name}", f"{root}/opt/{name}"), "")
+    check("the backup script is a program", os.access(f"{root}/opt/dist/backup/etcdpp-backup", os.X_OK))
 
 
 def answer_names():
