@@ -23,7 +23,7 @@ function(etcdpp_install_beside_programs programs)
   install(FILES LICENSE README.md CHANGELOG.md SECURITY.md TYPE DOC ${ARGN})
   install(DIRECTORY docs dist TYPE DOC ${ARGN}
     PATTERN etcdpp-backup PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
-  install(CODE "set(programs [[${programs}]])" ${ARGN})
+  install(CODE "set(built_programs [[${programs}]])" ${ARGN})
   install(SCRIPT "${PROJECT_BINARY_DIR}/install_generated_files.cmake" ${ARGN})
 endfunction()
 configure_file(cmake/install_generated_files.cmake.in install_generated_files.cmake @ONLY)
