@@ -15,7 +15,8 @@ function(etcdpp_fuzzed_room room)
   list(TRANSFORM sources PREPEND "${folder}/" REGEX "^[^/]")
   add_library(etcdpp_${room}_fuzzed STATIC EXCLUDE_FROM_ALL ${sources})
   # Many files are compiled at a time. Otherwise, this second compilation would take a quarter of a whole build.
-  set_target_properties(etcdpp_${room}_fuzzed PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 16)
+  # The batches are those of the room itself, because a program may link both, and would find a name in two objects.
+  set_target_properties(etcdpp_${room}_fuzzed PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${ETCDPP_BATCH_SIZE})
   target_include_directories(etcdpp_${room}_fuzzed PUBLIC "${folder}/include" "${folder}/src")
   target_compile_options(etcdpp_${room}_fuzzed PRIVATE ${ETCDPP_FUZZ_FLAGS} -fsanitize-coverage=trace-pc)
   foreach(library IN LISTS libraries)

@@ -38,7 +38,8 @@ set(installed base raft proto wal bolt backend mvcc lease net transport compat)
 foreach(room IN LISTS installed)
   set_target_properties(etcdpp_${room} PROPERTIES EXPORT_NAME ${room})
   install(TARGETS etcdpp_${room} EXPORT etcdpp ARCHIVE DESTINATION "${CMAKE_INSTALL_LIBDIR}" INCLUDES DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
-  install(DIRECTORY "libs/${room}/include/etcdpp" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
+  get_target_property(folder etcdpp_${room} SOURCE_DIR)
+  install(DIRECTORY "${folder}/include/etcdpp" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
 endforeach()
 
 # The other libraries that these link are installed without their headers.

@@ -6,6 +6,9 @@ if(NOT ETCDPP_PROFILE)
   return()
 endif()
 
+# The profile has one file for each batch of this size. With another size, bench/train must make a new profile.
+set(ETCDPP_BATCH_SIZE 16)
+
 list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER "${CMAKE_SOURCE_DIR}/package/compile_with_relative_paths.py" "${CMAKE_SOURCE_DIR}" "${CMAKE_BINARY_DIR}")
 if(ETCDPP_PROFILE STREQUAL "generate")
   add_compile_options(-fprofile-generate)

@@ -10,7 +10,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
 
 option(ETCDPP_WERROR "Warnings are errors" OFF)
-option(ETCDPP_UNITY "Compile several files of a room at a time: half of the time, and more to do again after a change" ON)
+option(ETCDPP_UNITY "Compile the files of a room as one: half of the time, and more to do again after a change" ON)
 option(ETCDPP_FAILPOINTS "Compile the failpoints in" OFF)
 set(ETCDPP_SANITIZE "" CACHE STRING "address, undefined, thread (a list for -fsanitize)")
 
@@ -32,10 +32,13 @@ endif()
 # What the tests with the label `quick` need. Those with the label `basic` also need the simulator.
 add_custom_target(etcdpp_quick)
 
-# etcdpp_compile_in_batches(<target>…) compiles up to 16 files as one, if ETCDPP_UNITY is on. Half of the time for a single
+# This makes all but the largest libraries one unit. Those would need too much memory, and leave other cores waiting.
+set(ETCDPP_BATCH_SIZE 40)
+
+# etcdpp_compile_in_batches(<target>…) compiles many files as one, if ETCDPP_UNITY is on. Half of the time for a single
 # file goes into headers and their templates. Private names must then differ within a target.
 function(etcdpp_compile_in_batches)
-  set_target_properties(${ARGN} PROPERTIES UNITY_BUILD ${ETCDPP_UNITY} UNITY_BUILD_BATCH_SIZE 16)
+  set_target_properties(${ARGN} PROPERTIES UNITY_BUILD ${ETCDPP_UNITY} UNITY_BUILD_BATCH_SIZE ${ETCDPP_BATCH_SIZE})
 endfunction()
 
 # etcdpp_compile_alone(<source>…) is for files with a private name that another file of their batch has too.

@@ -2,7 +2,6 @@ etcdpp_add_library(auth
   SOURCES src/changes.cc src/checks.cc src/errc.cc src/go_sort.cc src/interval_tree.cc src/logins.cc src/questions.cc
     src/rights.cc src/rows.cc src/state.cc src/state_editor.cc
   DEPS etcdpp::base etcdpp::messages)
-set_target_properties(etcdpp_auth PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 
 if(NOT BUILD_TESTING)
   return()

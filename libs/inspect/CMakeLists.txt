@@ -38,13 +38,10 @@ etcdpp_add_test(inspect_log_test
     src/hot_prefixes_test.cc
     src/log/entries/schema_test.cc src/log/commands/dump_test.cc src/log/commands/incomplete_log_test.cc
     src/log/commands/questions_test.cc src/log/commands/salvage_test.cc src/log/commands/samples_test.cc
+    src/log/entries/entry_times_test.cc src/log/changes/put_candidates_test.cc
+    src/log/changes/auth_periods_test.cc src/log/changes/key_focus_test.cc
   DEPS etcdpp::inspect etcdpp::auth etcdpp::proto etcdpp::messages etcdpp_test_support nlohmann_json::nlohmann_json)
 etcdpp_compile_alone(src/log/commands/questions_test.cc src/log/commands/salvage_test.cc)
-
-etcdpp_add_test(inspect_changes_test
-  SOURCES src/log/entries/entry_times_test.cc src/log/changes/put_candidates_test.cc
-    src/log/changes/auth_periods_test.cc src/log/changes/key_focus_test.cc
-  DEPS etcdpp::inspect etcdpp::auth etcdpp::proto etcdpp::messages)
 
 etcdpp_add_test(inspect_database_test
   SOURCES src/database/commands_test.cc src/database/damage_test.cc src/database/lost_tree_test.cc src/database/samples_test.cc

@@ -74,7 +74,7 @@ add_library(etcdpp_raft_with_bugs OBJECT EXCLUDE_FROM_ALL ${raft_sources})
 target_compile_definitions(etcdpp_raft_with_bugs PUBLIC ETCDPP_RAFT_CLASSIC_BUGS)
 target_include_directories(etcdpp_raft_with_bugs PUBLIC include src)
 target_link_libraries(etcdpp_raft_with_bugs PUBLIC etcdpp::base PRIVATE etcdpp_options fmt::fmt)
-set_target_properties(etcdpp_raft_with_bugs PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 16)
+set_target_properties(etcdpp_raft_with_bugs PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${ETCDPP_BATCH_SIZE})
 etcdpp_add_test(raft_classic_bugs_test
   SOURCES nemesis/classic_bugs_test.cc nemesis/disk.cc nemesis/nemesis.cc
   DEPS etcdpp_raft_with_bugs fmt::fmt)

@@ -12,10 +12,7 @@ endif()
 
 etcdpp_add_test(transport_test
   SOURCES src/codec_test.cc src/introduction_test.cc src/prober_test.cc src/odd_peer_test.cc src/peer_server_test.cc src/transport_test.cc src/end_of_process_test.cc
-  DEPS etcdpp::transport etcdpp::proto etcdpp_test_support)
-
-etcdpp_add_test(transport_tls_test
-  SOURCES src/tls_test.cc
+    src/tls_test.cc
   DEPS etcdpp::transport etcdpp::proto etcdpp_test_support OpenSSL::Crypto)
 
 # A real etcd of version 3.7.5, which `tests/interop/run` has built.

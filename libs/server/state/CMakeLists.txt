@@ -19,6 +19,5 @@ etcdpp_add_test(state_test
     src/cluster_version_test.cc src/membership_rules_test.cc src/membership_test.cc
     src/apply/apply_loop_test.cc src/apply/apply_test.cc
     src/entry/entry_decoder_test.cc src/entry/request_codec_test.cc
-    src/replay/replay_test.cc src/apply/auth_test.cc
+    src/replay/replay_test.cc src/apply/auth_test.cc src/replacement_test.cc
   DEPS etcdpp::state etcdpp::credentials etcdpp_test_support)
-etcdpp_add_test(replacement_test SOURCES src/replacement_test.cc DEPS etcdpp::state)

@@ -21,7 +21,7 @@ using backend::Bucket;
 
 RowText as_bytes(base::BytesView key, base::BytesView value) { return {in_quotes(key), "0x" + base::hex(value), false}; }
 
-std::string permission_name(authpb::Permission_Type type) {
+std::string permission_text(authpb::Permission_Type type) {
   switch (type) {
     case authpb::Permission::READ: return "READ";
     case authpb::Permission::WRITE: return "WRITE";
@@ -99,7 +99,7 @@ RowText role_row(base::BytesView key, base::BytesView value) {
   std::string text = "permissions=[";
   for (int i = 0; i < role.keypermission_size(); ++i) {
     const auto& permission = role.keypermission(i);
-    text += (i ? " " : "") + permission_name(permission.permtype()) + " " + in_quotes(permission.key());
+    text += (i ? " " : "") + permission_text(permission.permtype()) + " " + in_quotes(permission.key());
     if (!permission.range_end().empty()) text += ".." + in_quotes(permission.range_end());
   }
   return {in_quotes(key), text + "]"};

@@ -23,8 +23,8 @@ constexpr std::size_t kLeastMoved = 4096;
 
 /// If a request is answered before its end, the client may send this much more, and for this long. Some clients, such as
 /// curl, lose the answer if the stream is reset while they are still sending.
-constexpr std::size_t kLingerBytes = 4u << 20;
-constexpr base::Duration kLingerTime = std::chrono::seconds(1);
+constexpr std::size_t kDiscardBytes = 4u << 20;
+constexpr base::Duration kDiscardTime = std::chrono::seconds(1);
 
 std::size_t memory_of(const HttpRequest& request) {
   std::size_t bytes = request.target.size() + request.path.size() + request.query.size() + request.body.capacity();
@@ -87,7 +87,7 @@ void Http2Request::on_data(std::string_view bytes) {
   if (!receiving_) {
     discarded_ += bytes.size();
     session_.consume(stream_id_, bytes.size());
-    if (answered() && discarded_ > kLingerBytes) session_.reset(stream_id_, NGHTTP2_NO_ERROR);
+    if (answered() && discarded_ > kDiscardBytes) session_.reset(stream_id_, NGHTTP2_NO_ERROR);
     return;
   }
   const std::size_t most = session_.limits().max_http1_body;
@@ -260,7 +260,7 @@ std::optional<std::size_t> Http2Request::fill(char* out, std::size_t room) {
   data_waiting_ = filled == 0 && !answered();
   if (answered()) {
     answer_sent_ = true;
-    if (!remote_closed_) thread_.io().arm(*this, thread_.io().now() + kLingerTime);
+    if (!remote_closed_) thread_.io().arm(*this, thread_.io().now() + kDiscardTime);
   } else if (exchange_ != nullptr) {
     table_.look_after(stream_id_);
   }

@@ -24,7 +24,7 @@ struct Counts {
   std::uint64_t unsealed = 0;
 };
 
-std::string_view base_name(std::string_view path) { return path.substr(path.rfind('/') + 1); }
+std::string_view file_name_of(std::string_view path) { return path.substr(path.rfind('/') + 1); }
 
 // A start does not need these files, but etcd's tools and a downgrade to 3.6 do.
 std::string snapshot_files(base::Env& env, const std::string& directory) {
@@ -60,8 +60,8 @@ void write_text(base::Env& env, const LogFiles& log, const LogWalker& walker, co
     text += base::printable(value) + "\n";
   };
   line("log", log.name);
-  line("segments", log.files.size() == 1 ? std::string(base_name(log.files.front()))
-                                         : fmt::format("{}, {} to {}{}", log.files.size(), base_name(log.files.front()), base_name(log.files.back()),
+  line("segments", log.files.size() == 1 ? std::string(file_name_of(log.files.front()))
+                                         : fmt::format("{}, {} to {}{}", log.files.size(), file_name_of(log.files.front()), file_name_of(log.files.back()),
                                                        log.missing.empty() ? "" : "; a segment is missing " + log.missing));
   if (check.metadata()) line("owner", fmt::format("member {:x} of cluster {:x}", check.metadata()->node_id, check.metadata()->cluster_id));
   std::string checksums = fmt::format("{} frames agree", counts.sound);
@@ -93,7 +93,7 @@ void write_json(base::Env& env, const LogFiles& log, const LogWalker& walker, co
   tree.open_object("");
   tree.bytes("log", log.name);
   tree.open_list("segments");
-  for (const std::string& file : log.files) tree.bytes("", base_name(file));
+  for (const std::string& file : log.files) tree.bytes("", file_name_of(file));
   tree.close_list();
   if (!log.missing.empty()) tree.bytes("missing", log.missing);
   if (check.metadata()) {

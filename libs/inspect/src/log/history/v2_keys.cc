@@ -23,8 +23,8 @@ bool is_below(base::BytesView path, base::BytesView directory) {
 
 // POST adds a key to a directory. Its name is the index of the tree in twenty digits, which the log does not have.
 bool may_be_posted(base::BytesView path, base::BytesView directory) {
-  constexpr std::size_t kDigits = 20;
-  return is_below(path, directory) && path.size() == directory.size() + 1 + kDigits &&
+  constexpr std::size_t kIndexDigits = 20;
+  return is_below(path, directory) && path.size() == directory.size() + 1 + kIndexDigits &&
          std::ranges::all_of(path.substr(directory.size() + 1), [](char c) { return c >= '0' && c <= '9'; });
 }
 
