@@ -28,6 +28,10 @@ etcdpp_add_library(raft
   DEPS etcdpp::base
   PRIVATE_DEPS fmt::fmt)
 
+if(NOT BUILD_TESTING)
+  return()
+endif()
+
 etcdpp_add_test(raft_test
   SOURCES src/conf_change_test.cc src/hostile_test.cc src/node_test.cc src/quorum_test.cc src/raft_log_test.cc src/raw_node_test.cc src/shortcuts_test.cc src/snapshot_test.cc src/floor_test.cc src/slow_votes_test.cc
   DEPS etcdpp::raft fmt::fmt)
@@ -70,7 +74,7 @@ add_library(etcdpp_raft_with_bugs OBJECT EXCLUDE_FROM_ALL ${raft_sources})
 target_compile_definitions(etcdpp_raft_with_bugs PUBLIC ETCDPP_RAFT_CLASSIC_BUGS)
 target_include_directories(etcdpp_raft_with_bugs PUBLIC include src)
 target_link_libraries(etcdpp_raft_with_bugs PUBLIC etcdpp::base PRIVATE etcdpp_options fmt::fmt)
-set_target_properties(etcdpp_raft_with_bugs PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 16)
+set_target_properties(etcdpp_raft_with_bugs PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${ETCDPP_BATCH_SIZE})
 etcdpp_add_test(raft_classic_bugs_test
   SOURCES nemesis/classic_bugs_test.cc nemesis/disk.cc nemesis/nemesis.cc
   DEPS etcdpp_raft_with_bugs fmt::fmt)

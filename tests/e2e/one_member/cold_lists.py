@@ -11,7 +11,7 @@ import tempfile
 from pathlib import Path
 
 from gateway import Gateway, send
-from member import Member, check, end, encoded, read_options, skip
+from member import Member, check, encoded, end, read_options, skip
 from sides import cloud_disk
 
 OPTIONS = read_options()
