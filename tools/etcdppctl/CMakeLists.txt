@@ -36,7 +36,7 @@ target_sources(etcdpp_ctl PRIVATE
   commands/users/reset_root_command.cc)
 target_sources(etcdpp_ctl PRIVATE commands/cluster/ui_cluster.cc commands/cluster/ui_command.cc session/sampler.cc)
 target_sources(etcdpp_ctl PRIVATE
-  stores/packed_save.cc stores/snapshot_place.cc stores/unpacked_snapshot.cc system/cancellation.cc
+  stores/packed_save.cc stores/snapshot_place.cc stores/unpacked_snapshot.cc
   stores/past_fetch.cc stores/past_search.cc stores/past_sources.cc findings/archives.cc
   commands/files/archive_commands.cc commands/files/archive_verify_command.cc stores/high_water_mark.cc)
 target_link_libraries(etcdpp_ctl PRIVATE etcdpp::archive etcdpp::objects etcdpp::history)

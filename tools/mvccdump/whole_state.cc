@@ -1,8 +1,5 @@
 #include "whole_state.h"
 
-#include <unistd.h>
-
-#include <cstdlib>
 #include <utility>
 
 #include <etcdpp/recovery/apply_rest.h>
@@ -12,12 +9,6 @@ namespace etcdpp::mvccdump {
 namespace {
 
 namespace database = inspect::database;
-
-std::string stem_of_working_directory(const database::Options& options) {
-  if (!options.bbolt.empty()) return options.bbolt;
-  const char* const named = std::getenv("TMPDIR");
-  return std::string(named && *named ? named : "/tmp") + "/mvccdump-" + std::to_string(::getpid());
-}
 
 std::string note_about(const database::LogRest& rest, raft::Index last) {
   std::string note = "the database ends at entry " + std::to_string(rest.database_index) +
@@ -39,9 +30,9 @@ base::Result<std::optional<WholeState>> make_whole_state(base::Env& env, const d
                                                          base::ProgressBar& progress) {
   const raft::Index last = options.snapshot ? rest.last_index() : rest.committed_index;
   if (rest.in_use || rest.writes_up_to(last) == 0) return std::optional<WholeState>();
-  ETCDPP_ASSIGN(base::TemporaryDirectory directory,
-                base::TemporaryDirectory::create(env, stem_of_working_directory(options), ".work"));
-  ETCDPP_ASSIGN(std::string path, recovery::apply_rest(env, rest, last, directory.path(), progress));
+  const std::string stem = options.bbolt.empty() ? base::temporary_stem("mvccdump") : options.bbolt;
+  ETCDPP_ASSIGN(auto directory, base::WorkDirectory::create(stem, ".work"));
+  ETCDPP_ASSIGN(std::string path, recovery::apply_rest(env, rest, last, directory->path(), progress));
   return std::optional(WholeState{std::move(path), std::move(directory), note_about(rest, last)});
 }
 

@@ -1,11 +1,12 @@
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/progress_bar.h>
-#include <etcdpp/base/temporary.h>
+#include <etcdpp/base/work_directory.h>
 #include <etcdpp/inspect/database/command.h>
 #include <etcdpp/inspect/log_rest.h>
 
@@ -15,7 +16,7 @@ namespace etcdpp::mvccdump {
 struct WholeState {
   /// The copy to which the log was applied, and the directory that has it.
   std::string path;
-  base::TemporaryDirectory directory;
+  std::unique_ptr<base::WorkDirectory> directory;
   /// What was applied, and what may still be missing. It is safe for a terminal.
   std::string note;
 };

@@ -1,4 +1,4 @@
 etcdpp_add_library(history
-  SOURCES src/archived_wal.cc src/work_directory.cc
+  SOURCES src/archived_wal.cc
   DEPS etcdpp::base etcdpp::inspect etcdpp::objects
   PRIVATE_DEPS etcdpp::archive etcdpp::config fmt::fmt)

@@ -8,7 +8,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "system/temporary_folder.h"
+#include <etcdpp/base/work_directory.h>
 
 namespace etcdpp::ctl {
 namespace {
@@ -32,7 +32,7 @@ base::Result<ImportFile> ImportFile::open(const std::string& path, base::Progres
   if (S_ISREG(status.st_mode) && std::ftell(file.get()) == 0)
     return ImportFile(std::move(file), static_cast<std::uint64_t>(status.st_size));
 
-  std::string name = own_temporary_path() + "-import-XXXXXX";
+  std::string name = base::temporary_stem("etcdppctl") + "-import-XXXXXX";
   const auto no_copy = [] { return system_failure("it cannot be copied to TMPDIR", "name a file, or another TMPDIR"); };
   const int descriptor = ::mkstemp(name.data());
   if (descriptor < 0) return no_copy();

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include <etcdpp/base/clock.h>
-#include <etcdpp/base/temporary.h>
+#include <etcdpp/base/work_directory.h>
 #include <etcdpp/objects/errc.h>
 #include <etcdpp/packing/file_sink.h>
 #include <etcdpp/packing/packing.h>
@@ -11,8 +11,7 @@
 #include <etcdpp/recovery/snapshot_file.h>
 
 #include "snapshot_place.h"
-#include "system/cancellation.h"
-#include "system/temporary_folder.h"
+#include "system/interruption.h"
 
 namespace etcdpp::ctl {
 namespace {
@@ -21,10 +20,10 @@ namespace {
 class Transfer {
  public:
   /// `copy` may be null.
-  Transfer(packing::Sink& packer, const base::TemporaryFile* copy, const Cancellation& cancellation,
+  Transfer(packing::Sink& packer, base::File* copy, const Interruption& interruption,
            base::ProgressBar& progress)
-      : packer_(packer), copy_(copy), cancellation_(cancellation), progress_(progress) {
-    if (copy != nullptr) copier_.emplace(copy->file());
+      : packer_(packer), copy_(copy), interruption_(interruption), progress_(progress) {
+    if (copy != nullptr) copier_.emplace(*copy);
     progress.begin("saving", 0);
   }
 
@@ -53,13 +52,13 @@ class Transfer {
  private:
   base::Result<> tell(std::uint64_t done, std::uint64_t total) {
     progress_.set(done, total);
-    if (cancellation_.asked()) return base::Error(objects::Errc::kCancelled);
+    if (interruption_.happened()) return base::Error(objects::Errc::kCancelled);
     return {};
   }
 
   packing::Sink& packer_;
-  const base::TemporaryFile* const copy_;
-  const Cancellation& cancellation_;
+  base::File* const copy_;
+  const Interruption& interruption_;
   base::ProgressBar& progress_;
   std::optional<packing::FileSink> copier_;
   recovery::ArrivingHash hash_;
@@ -81,13 +80,18 @@ base::Result<> delete_before(objects::Store& store, std::int64_t wall_millisecon
 
 base::Result<> save_packed(client::Client& client, const client::CallOptions& how, const PackedSave& save,
                            base::ProgressBar& progress) {
-  std::optional<base::TemporaryFile> copy;
+  std::unique_ptr<base::WorkDirectory> work;
+  std::unique_ptr<base::File> copy;
   if (save.check) {
-    ETCDPP_ASSIGN(auto file, base::TemporaryFile::create(base::posix_env(), own_temporary_path(), ".db"));
-    copy.emplace(std::move(file));
+    ETCDPP_ASSIGN(work, base::WorkDirectory::create(base::temporary_stem("etcdppctl"), ".check"));
+    ETCDPP_ASSIGN(copy, base::posix_env().open(work->path() + "/snapshot.db", base::OpenMode::kCreateNew));
   }
-  const Cancellation cancellation(copy ? copy->path() : "");
-  const objects::StoreOptions options{.cancelled = [&cancellation] { return cancellation.asked(); }};
+  Interruption interruption([&work] {
+    if (work) work->remove_now();
+  });
+  // The upload is taken back first, unless the command is stuck.
+  interruption.defer(std::chrono::seconds(10));
+  const objects::StoreOptions options{.cancelled = [&interruption] { return interruption.happened(); }};
   ETCDPP_ASSIGN(const SnapshotPlace place, open_snapshot_place(save.address, options));
   if (save.delete_older_than && !place.name.empty())
     return base::Error(objects::Errc::kBadName, "--delete-older-than needs an address that ends with /");
@@ -96,7 +100,7 @@ base::Result<> save_packed(client::Client& client, const client::CallOptions& ho
 
   ETCDPP_ASSIGN(const auto object, place.store->put(name));
   ETCDPP_ASSIGN(const auto packer, packing::pack(save.recipients, *object));
-  Transfer transfer(*packer, copy ? &*copy : nullptr, cancellation, progress);
+  Transfer transfer(*packer, copy.get(), interruption, progress);
   ETCDPP_TRY(client.snapshot([&transfer](const auto& part) { return transfer.add(part); }, how));
   ETCDPP_ASSIGN(const std::string version, transfer.finish());
   save.on_saved(place.store->address(name), version);

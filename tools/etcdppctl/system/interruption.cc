@@ -2,61 +2,66 @@
 
 #include <unistd.h>
 
-#include <array>
-#include <climits>
-#include <csignal>
-#include <cstring>
+#include <utility>
 
 namespace etcdpp::ctl {
 namespace {
 
-constexpr std::array kSignals{SIGINT, SIGTERM, SIGHUP};
+std::atomic<Interruption*> innermost = nullptr;  // A handler can use only global variables.
 
-// A handler can use only global variables.
-std::array<char, PATH_MAX> file_to_remove;
-volatile std::sig_atomic_t interrupted = 0;
-
-void end_process(int signal) {
+[[noreturn]] void end_by(int signal) {
   std::signal(signal, SIG_DFL);
+  sigset_t none;
+  sigemptyset(&none);
+  pthread_sigmask(SIG_SETMASK, &none, nullptr);
   std::raise(signal);
-}
-
-void remove_and_end(int signal) {
-  ::unlink(file_to_remove.data());
-  end_process(signal);
-}
-
-void note(int signal) {
-  if (interrupted) end_process(signal);
-  interrupted = signal;
-}
-
-/// A signal that the parent process ignores stays ignored, as under nohup.
-void handle(void (*handler)(int)) {
-  for (const int signal : kSignals)
-    if (std::signal(signal, handler) == SIG_IGN) std::signal(signal, SIG_IGN);
+  ::_exit(128 + signal);  // The first process of a container survives its own signal.
 }
 
 }  // namespace
 
-Interruption::Interruption() {
-  interrupted = 0;
-  handle(note);
-}
-
-void Interruption::remove_at_signal(const std::string& unfinished_file) {
-  // The kernel accepts no longer path, so the file cannot exist.
-  if (unfinished_file.size() >= file_to_remove.size()) return;
-  std::memcpy(file_to_remove.data(), unfinished_file.c_str(), unfinished_file.size() + 1);
-  handle(remove_and_end);
-  if (happened()) remove_and_end(signal());
+Interruption::Interruption(std::function<void()> undo) : undo_(std::move(undo)), outer_(innermost) {
+  innermost = this;
+  for (std::size_t i = 0; i < kSignals.size(); ++i) {
+    outer_handlers_[i] = std::signal(kSignals[i], on_signal);
+    if (outer_handlers_[i] == SIG_IGN) std::signal(kSignals[i], SIG_IGN);
+  }
 }
 
 Interruption::~Interruption() {
-  handle(SIG_DFL);
-  if (passes_on_ && happened()) end_process(signal());
+  for (std::size_t i = 0; i < kSignals.size(); ++i) std::signal(kSignals[i], outer_handlers_[i]);
+  innermost = outer_;
+  if (undo_) resume();
 }
 
-int Interruption::signal() const { return interrupted; }
+void Interruption::defer(std::chrono::seconds patience) {
+  patience_seconds_ = static_cast<unsigned>(patience.count());
+  deferred_ = true;
+  // A handler in another thread may have begun to undo the work.
+  if (undo_ && happened()) undo_and_end();
+}
+
+void Interruption::resume() {
+  deferred_ = false;
+  if (happened()) undo_and_end();
+}
+
+void Interruption::on_signal(int signal) {
+  Interruption* const self = innermost;
+  if (self == nullptr) end_by(signal);
+  if (signal == SIGALRM) self->undo_and_end();
+  const bool is_first = self->signal_.exchange(signal) == 0;
+  if (!self->deferred_) self->undo_and_end();
+  if (!is_first || signal == SIGQUIT) end_by(signal);
+  if (self->patience_seconds_ == 0) return;
+  std::signal(SIGALRM, on_signal);
+  ::alarm(self->patience_seconds_);
+}
+
+void Interruption::undo_and_end() const {
+  for (const Interruption* each = this; each != nullptr; each = each->outer_)
+    if (each->undo_) each->undo_();
+  end_by(signal_);
+}
 
 }  // namespace etcdpp::ctl

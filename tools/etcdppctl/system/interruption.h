@@ -1,32 +1,44 @@
 #pragma once
 
-#include <string>
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <csignal>
+#include <functional>
 
 namespace etcdpp::ctl {
 
-/// Decides what SIGINT, SIGTERM and SIGHUP do while a command writes files, so that it leaves nothing half-made behind.
-/// There can be one at a time.
+/// Decides what SIGINT, SIGTERM and SIGHUP do, so that a command leaves nothing half-made behind. A signal that the
+/// parent process ignores stays ignored, as under nohup. Only the main thread makes these objects; they may be nested.
 class Interruption {
  public:
-  /// The first signal only sets happened(), so that the command can clean up and end. The second one ends the process.
-  Interruption();
+  /// Begins with defer(). The command asks happened(), cleans up, and chooses its exit code.
+  Interruption() : Interruption(nullptr) { defer(); }
+  /// A signal calls `undo` and ends the process. So does SIGQUIT. `undo` runs in a signal handler, perhaps twice.
+  explicit Interruption(std::function<void()> undo);
   Interruption(const Interruption&) = delete;
   Interruption& operator=(const Interruption&) = delete;
-  /// The signals end the process again.
+  /// If there is an `undo`, a deferred signal takes effect now.
   ~Interruption();
 
-  /// From now on, a signal removes this file, which the process has made, and then ends the process. So does a signal that
-  /// has already come.
-  void remove_at_signal(const std::string& unfinished_file);
-
-  bool happened() const { return signal() != 0; }
-  /// The number of the signal, or 0.
-  int signal() const;
-  /// The destructor ends the process if a signal has come by then. This is for an owner that has stopped asking.
-  void pass_on_at_end() { passes_on_ = true; }
+  /// From now on, the first signal only sets happened(). It takes effect after `patience`, unless that is 0. A second
+  /// signal, or SIGQUIT, ends the process without `undo`.
+  void defer(std::chrono::seconds patience = {});
+  /// Ends the deferral. A signal that has come takes effect now.
+  void resume();
+  bool happened() const { return signal_ != 0; }
 
  private:
-  bool passes_on_ = false;
+  static constexpr std::array kSignals{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
+  static void on_signal(int signal);
+  [[noreturn]] void undo_and_end() const;
+
+  const std::function<void()> undo_;
+  Interruption* const outer_;
+  std::array<void (*)(int), kSignals.size()> outer_handlers_{};
+  std::atomic<bool> deferred_ = false;
+  std::atomic<unsigned> patience_seconds_ = 0;
+  std::atomic<int> signal_ = 0;
 };
 
 }  // namespace etcdpp::ctl

@@ -18,13 +18,11 @@ namespace {
 constexpr std::string_view kEnter = "\x1b[?1049h\x1b[?25l";  // the other screen, without a cursor
 constexpr std::string_view kLeave = "\x1b[?25h\x1b[?1049l";
 
-constexpr std::array kEndings{SIGINT, SIGTERM, SIGHUP, SIGQUIT};
 constexpr std::array kCrashes{SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
 
 // A handler can use only global variables.
 termios saved_settings;
 volatile std::sig_atomic_t settings_changed = 0;
-volatile std::sig_atomic_t asked_to_end = 0;
 
 void write_to_terminal(std::string_view bytes) {
   while (!bytes.empty()) {
@@ -47,21 +45,6 @@ void restore_and_end(int signal) {
   std::raise(signal);
 }
 
-void note_ending(int signal) {
-  if (asked_to_end) restore_and_end(signal);
-  asked_to_end = signal;
-}
-
-void wake_up(int) {}
-
-/// Without SA_RESTART, so that a signal ends the waiting for a key.
-void set_handler(int signal, void (*handler)(int)) {
-  struct sigaction action {};
-  action.sa_handler = handler;
-  ::sigemptyset(&action.sa_mask);
-  ::sigaction(signal, &action, nullptr);
-}
-
 winsize terminal_size() {
   winsize window{};
   const bool known = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_row > 0 && window.ws_col > 0;
@@ -75,11 +58,8 @@ bool LiveScreen::possible() {
   return ::isatty(STDOUT_FILENO) == 1 && term && *term && std::string_view(term) != "dumb";
 }
 
-LiveScreen::LiveScreen() {
-  asked_to_end = 0;
-  for (const int signal : kEndings) set_handler(signal, note_ending);
-  for (const int signal : kCrashes) set_handler(signal, restore_and_end);
-  set_handler(SIGWINCH, wake_up);
+LiveScreen::LiveScreen() : interruption_(restore_terminal) {
+  for (const int signal : kCrashes) std::signal(signal, restore_and_end);
   if (::tcgetattr(STDIN_FILENO, &saved_settings) == 0) {
     termios settings = saved_settings;
     settings.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
@@ -99,9 +79,7 @@ LiveScreen::LiveScreen() {
 LiveScreen::~LiveScreen() {
   restore_terminal();
   settings_changed = 0;
-  for (const int signal : kEndings) set_handler(signal, SIG_DFL);
-  for (const int signal : kCrashes) set_handler(signal, SIG_DFL);
-  set_handler(SIGWINCH, SIG_DFL);
+  for (const int signal : kCrashes) std::signal(signal, SIG_DFL);
 }
 
 bool LiveScreen::fits(const std::string& text) { return std::ranges::count(text, '\n') <= terminal_size().ws_row; }
@@ -127,7 +105,5 @@ char LiveScreen::key(std::chrono::milliseconds time) {
   has_keys_ = false;  // the end of the input
   return 0;
 }
-
-int LiveScreen::signal() const { return asked_to_end; }
 
 }  // namespace etcdpp::ctl

@@ -3,13 +3,14 @@
 #include <chrono>
 #include <string>
 
+#include "interruption.h"
+
 namespace etcdpp::ctl {
 
 /// Shows a text that changes on the whole terminal, and reads single keys. There can be one at a time.
 ///
-/// The terminal is as before when the object is gone, and also if the process ends earlier: SIGINT, SIGTERM, SIGHUP and SIGQUIT only set
-/// signal(), the second one of them and crashes first restore the terminal. Ctrl-Z does nothing, because it would leave the terminal as it is.
-/// Only SIGKILL does that; the command `reset` helps then.
+/// The terminal is as before when the object is gone, and also if a signal or a crash ends the process earlier. Ctrl-Z does nothing, because it
+/// would leave the terminal as it is. Only SIGKILL does that; the command `reset` helps then.
 class LiveScreen {
  public:
   /// Whether standard output is a terminal that can show it.
@@ -24,12 +25,11 @@ class LiveScreen {
   void show(const std::string& text);
   /// Whether the terminal has room for all lines of the text.
   static bool fits(const std::string& text);
-  /// Waits for a key. Returns 0 if none came in this time, or earlier after a signal. If there is nobody who could press keys, it waits only.
+  /// Waits for a key. Returns 0 if none came in this time. If there is nobody who could press keys, it waits only.
   char key(std::chrono::milliseconds time);
-  /// The signal that asks the process to end, or 0.
-  int signal() const;
 
  private:
+  Interruption interruption_;
   bool has_keys_ = true;
 };
 

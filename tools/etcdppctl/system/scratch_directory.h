@@ -2,15 +2,12 @@
 
 #include <functional>
 #include <memory>
-#include <mutex>
-#include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include <etcdpp/base/env.h>
 #include <etcdpp/base/result.h>
-#include <etcdpp/base/temporary.h>
+#include <etcdpp/base/work_directory.h>
 #include <etcdpp/recovery/volumes.h>
 
 #include "interruption.h"
@@ -24,9 +21,9 @@ namespace etcdpp::ctl {
 /// something else has that name, the directory gets another one (base::TemporaryDirectory).
 ///
 /// SIGINT, SIGTERM and SIGHUP end the process at once, whatever it is doing; the directory is removed before. After a
-/// SIGKILL the directory remains. The next one for the same result knows it by its lock file, and removes it, unless
-/// something has been put into it or is to be read from it. The lock also keeps two processes from making one result.
-/// Threads: one owner, and one of its own that waits for a signal.
+/// SIGKILL, base::WorkDirectory removes it. It remains only if the whole machine or container stops. The next one for
+/// the same result then knows it by its lock file, and removes it, unless something has been put into it or is to be
+/// read from it. The lock also keeps two processes from making one result. Threads: the main one.
 class ScratchDirectory {
  public:
   struct Purpose {
@@ -40,6 +37,8 @@ class ScratchDirectory {
     bool dry_run = false;
   };
   static base::Result<std::unique_ptr<ScratchDirectory>> create(const Purpose& purpose);
+  /// For work without a result.
+  static base::Result<std::unique_ptr<ScratchDirectory>> in_tmpdir(const std::string& name, const std::vector<std::string>& inputs = {});
   ~ScratchDirectory();
 
   /// An empty directory for the work.
@@ -58,20 +57,16 @@ class ScratchDirectory {
  private:
   explicit ScratchDirectory(std::string result) : result_(std::move(result)) {}
   base::Result<> take(const std::string& stem, const std::string& suffix);
-  void watch(const std::stop_token& stop);
-  [[noreturn]] void end_by(int signal) const;
 
   base::Env& env_ = base::posix_env();
   const std::string result_;
-  Interruption interruption_;
   recovery::NewDirectories parents_{env_};
-  std::optional<base::TemporaryDirectory> directory_;
-  /// It is closed first, because FUSE and NFS cannot remove a directory with an open file.
+  std::unique_ptr<base::WorkDirectory> directory_;
   std::unique_ptr<base::File> lock_;
   std::string path_, warning_;
-  /// Held during what must not be interrupted.
-  std::mutex busy_;
-  std::jthread watcher_;  // last, so that it ends first
+  Interruption interruption_{[this] {
+    if (directory_) directory_->remove_now();
+  }};
 };
 
 }  // namespace etcdpp::ctl

@@ -14,8 +14,6 @@
 #include <etcdpp/objects/errc.h>
 #include <etcdpp/wal/layout.h>
 
-#include "work_directory.h"
-
 namespace etcdpp::history {
 namespace {
 
@@ -143,8 +141,9 @@ bool is_archive(const std::string& place) {
 base::Result<ArchivedWal> fetch_wal(const std::string& place, const FetchOptions& options,
                                     base::ProgressBar& progress) {
   ETCDPP_ASSIGN(auto identities, packing::read_identities(options.identity_files));
-  ArchivedWal result{.source = {.range = options.range}};
-  ETCDPP_ASSIGN(result.files, WorkDirectory::create());
+  auto files = base::WorkDirectory::create(base::temporary_stem("etcdpp"), ".history");
+  if (!files) return files.error().with_next_step("name another directory in TMPDIR");
+  ArchivedWal result{.source = {.range = options.range}, .files = *std::move(files)};
   archive::Reader reader(base::posix_env(), std::move(identities), progress);
   const auto [root, only] = split_place(place);
   ETCDPP_ASSIGN(auto store, objects::open_store(root, options.store));

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <csignal>
 #include <future>
 #include <optional>
 #include <thread>
@@ -36,8 +35,8 @@ std::string fitted_text(const TopReading& reading, const std::string& footer) {
   return text;
 }
 
-/// Shows readings until somebody presses q or a signal comes, and returns that signal or 0.
-int watch_live(Sampler& sampler, milliseconds interval) {
+/// Shows readings until somebody presses q.
+void watch_live(Sampler& sampler, milliseconds interval) {
   std::future<Outcome<TopSample>> next;  // this waits for the last answers when the screen is gone
   LiveScreen screen;
   const std::string footer = "\nq: quit    space: read now\n";
@@ -58,8 +57,7 @@ int watch_live(Sampler& sampler, milliseconds interval) {
     }
     screen.show(text + footer);
     const char key = screen.key(kLookForKeys);
-    if (screen.signal() != 0) return screen.signal();
-    if (key == 'q' || key == 'Q') return 0;
+    if (key == 'q' || key == 'Q') return;
     if (key == ' ') due = {};
   }
 }
@@ -79,7 +77,7 @@ Outcome<> run_top(Session& session) {
                             .prefixes = static_cast<std::size_t>(flags.integer("prefixes")),
                             .may_watch = true});
   if (!live) return print_one_reading(session, sampler, interval);
-  if (const int signal = watch_live(sampler, interval); signal != 0) std::raise(signal);
+  watch_live(sampler, interval);
   return {};
 }
 

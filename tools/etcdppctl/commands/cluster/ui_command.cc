@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <etcdpp/base/temporary.h>
+#include <etcdpp/base/work_directory.h>
 #include <etcdpp/console/console.h>
 #include <etcdpp/console/web_server.h>
 #include <etcdpp/inspect/log/log_map.h>
@@ -15,19 +16,14 @@
 #include "session/session.h"
 #include "stores/history_flags.h"
 #include "system/offline_failure.h"
-#include "system/scratch_directory.h"
-#include "system/temporary_folder.h"
 #include "ui_cluster.h"
 
 namespace etcdpp::ctl {
 namespace {
 
 base::Result<> work_in_scratch(const console::Subject::Work& work) {
-  const auto scratch = ScratchDirectory::create({.result = own_temporary_path(), .name = "ui"});
-  if (!scratch)
-    return base::Error(scratch.error().code, "no working copy can be made in " +
-                                                 base::parent_directory(own_temporary_path()) +
-                                                 "; name another directory in TMPDIR");
+  const auto scratch = base::WorkDirectory::create(base::temporary_stem("etcdppctl"), ".ui");
+  if (!scratch) return scratch.error().with_next_step("name another directory in TMPDIR");
   return work((*scratch)->path());
 }
 

@@ -17,7 +17,6 @@
 #include "stores/past_search.h"
 #include "system/offline_failure.h"
 #include "system/scratch_directory.h"
-#include "system/temporary_folder.h"
 
 namespace etcdpp::ctl {
 namespace {
@@ -192,10 +191,8 @@ Outcome<> run_archive_verify(Session& session) {
     if (!live) return std::unexpected(live.error());
     auto sources = archives_with(session, *live, clock, progress);
     if (!sources) return std::unexpected(sources.error());
-    const auto scratch = ScratchDirectory::create({.result = own_temporary_path(), .name = "verifying"});
-    if (!scratch)
-      return fail(kError, "no working copy can be made (" + scratch.error().code.message() +
-                              "); name another directory in TMPDIR");
+    const auto scratch = ScratchDirectory::in_tmpdir("verifying");
+    if (!scratch) return failed_offline(scratch.error());
     const auto restored = hash_of_restored(*sources, *live, (*scratch)->path(), clock, progress);
     const bool compacted = *live && (restored ? restored->compact_revision > (*live)->hash.compact_revision()
                                               : restored.error().code == mvcc::Errc::kCompacted);

@@ -1,4 +1,6 @@
 
+#include <unistd.h>
+
 #include <array>
 #include <chrono>
 #include <filesystem>
@@ -26,7 +28,6 @@
 #include "system/interruption.h"
 #include "system/offline_failure.h"
 #include "system/scratch_directory.h"
-#include "system/temporary_folder.h"
 #include "text/go_text.h"
 #include "text/zap_log.h"
 
@@ -121,10 +122,13 @@ Outcome<> run_save(Session& session) {
     if (session.program == kClientProgram) session.io.err << zap_line(base::LogLevel::kInfo, "", "etcdppctl/snapshot_commands.cc", message, fields);
   };
   base::ProgressBar bar(clock, base::ProgressBar::standard_error());
-  Interruption interruption;
+  std::string part;
+  Interruption interruption([&part] { ::unlink(part.c_str()); });
+  interruption.defer();
   const auto version = download_snapshot(**client, *path, limits_of_save(session), bar,
                                          [&](const std::string& unfinished) {
-                                           interruption.remove_at_signal(unfinished);
+                                           part = unfinished;
+                                           interruption.resume();
                                            log("created temporary db file", {{"path", unfinished}});
                                            log("fetching snapshot", {{"endpoint", endpoint}});
                                          });
@@ -162,7 +166,7 @@ base::Result<recovery::SnapshotFacts> read_facts(const Session& session, const s
 }
 
 base::Result<recovery::SnapshotFacts> read_packed_facts(const Session& session, const std::string& address, base::ProgressBar& bar) {
-  ETCDPP_ASSIGN(const auto scratch, ScratchDirectory::create({.result = own_temporary_path(), .name = "status"}));
+  ETCDPP_ASSIGN(const auto scratch, ScratchDirectory::in_tmpdir("status"));
   ETCDPP_ASSIGN(const UnpackedSnapshot snapshot, unpack_into(*scratch, session, address, bar));
   auto facts = read_facts(session, snapshot.path, true, bar);
   if (!facts) return snapshot.about_object(facts.error());

@@ -15,7 +15,6 @@
 #include "session/session.h"
 #include "system/offline_failure.h"
 #include "system/scratch_directory.h"
-#include "system/temporary_folder.h"
 #include "undelete/report.h"
 #include "undelete/rounds.h"
 #include "undelete/sources.h"
@@ -181,12 +180,8 @@ base::Result<> try_remaining_wals(PastSources& places, PlanSearch& search, base:
 
 Outcome<Plan> plan_from_files(const Flags& flags, PlanSearch& search, const base::Clock& clock,
                               base::ProgressBar& progress) {
-  const auto scratch =
-      ScratchDirectory::create({.result = own_temporary_path(), .name = "undeleting", .inputs = flags.list("from")});
-  if (!scratch)
-    return fail(kError,
-                readable_message("no working copy can be made in " + base::parent_directory(own_temporary_path()) +
-                                 " (" + scratch.error().code.message() + "); name another directory in TMPDIR"));
+  const auto scratch = ScratchDirectory::in_tmpdir("undeleting", flags.list("from"));
+  if (!scratch) return failed_offline(scratch.error());
   auto places = PastSources::open(flags.list("from"), flags, progress);
   if (!places) return failed_offline(places.error());
   if (auto chosen = places->choose_timeline(wanted_timeline(flags)); !chosen) return std::unexpected(chosen.error());

@@ -6,12 +6,11 @@
 #include <vector>
 
 #include <etcdpp/base/progress_bar.h>
+#include <etcdpp/base/work_directory.h>
 #include <etcdpp/inspect/log/changes.h>
 #include <etcdpp/objects/store.h>
 
 namespace etcdpp::history {
-
-class WorkDirectory;
 
 /// The WAL of an archive as local files, with its times. `waldump`, `etcdppctl history` and `ui` read archives this
 /// way.
@@ -20,7 +19,7 @@ struct ArchivedWal {
   /// The path or URL of the timeline, for messages.
   std::string address{};
   /// Owns the decrypted files in TMPDIR. They are removed with it, or when the process ends for any reason.
-  std::shared_ptr<WorkDirectory> files{};
+  std::shared_ptr<base::WorkDirectory> files{};
 };
 
 struct FetchOptions {
@@ -35,7 +34,7 @@ struct FetchOptions {
 /// Whether a path names a bucket, an archive directory, or the folder of one timeline or of one chapter of format 1.
 bool is_archive(const std::string& place);
 
-/// Downloads, decrypts and verifies the WAL of one timeline. It forks, so call it before other threads start.
+/// Downloads, decrypts and verifies the WAL of one timeline.
 /// Errors: those of archive::Reader, and EINVAL if the options do not select one timeline.
 base::Result<ArchivedWal> fetch_wal(const std::string& place, const FetchOptions& options, base::ProgressBar& progress);
 
