@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <utility>
 
+#include <etcdpp/base/text.h>
 #include <etcdpp/inspect/database/printer.h>
 
 namespace etcdpp::waldump {
@@ -31,9 +33,7 @@ std::string with_archive_address(std::string text, const history::ArchivedWal& a
     address = inspect::database::json_string(address);
     address = address.substr(1, address.size() - 2);
   }
-  for (const auto& part : archive.source.parts)
-    for (std::size_t at = 0; (at = text.find(part.path, at)) != std::string::npos; at += address.size())
-      text.replace(at, part.path.size(), address);
+  for (const auto& part : archive.source.parts) text = base::replaced(std::move(text), part.path, address);
   return text;
 }
 

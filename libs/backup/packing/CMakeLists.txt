@@ -1,6 +1,6 @@
 etcdpp_add_library(packing
   SOURCES src/age_header.cc src/age_keys.cc src/age_stream.cc src/bech32.cc src/ciphers.cc src/errc.cc src/packing.cc
-    src/small_file.cc src/zstd_stream.cc
+    src/zstd_stream.cc
   DEPS etcdpp::base
   PRIVATE_DEPS OpenSSL::Crypto PkgConfig::zstd)
 

@@ -20,7 +20,7 @@ struct RememberedPipes {
   std::map<std::pair<dev_t, ino_t>, std::string> contents ETCDPP_GUARDED_BY(mutex);
 };
 
-Result<std::string> drain_pipe(int fd, const std::string& path, std::size_t max_bytes) {
+Result<std::string> drain_file(int fd, const std::string& path, std::size_t max_bytes) {
   // Reads block while the pipe has a writer.
   if (::fcntl(fd, F_SETFL, 0) != 0) return errno_error(errno, path);
   std::array<char, 4096> buffer{};
@@ -32,6 +32,14 @@ Result<std::string> drain_pipe(int fd, const std::string& path, std::size_t max_
     if (count > 0) content.append(buffer.data(), static_cast<std::size_t>(count));
   }
   return errno_error(EFBIG, path);
+}
+
+Result<std::string> open_and_drain(const std::string& path, int flags, std::size_t max_bytes) {
+  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | flags);
+  if (fd < 0) return errno_error(errno, path);
+  auto content = drain_file(fd, path, max_bytes);
+  ::close(fd);
+  return content;
 }
 
 }  // namespace
@@ -48,13 +56,15 @@ Result<std::string> read_key_pipe(const std::string& path, std::size_t max_bytes
   if (::stat(path.c_str(), &status) != 0) return errno_error(errno, path);
   const std::lock_guard lock(pipes.mutex);
   const auto [known, is_first] = pipes.contents.try_emplace(std::pair(status.st_dev, status.st_ino));
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | (is_first ? 0 : O_NONBLOCK));
-  if (fd < 0) return errno_error(errno, path);
-  auto content = drain_pipe(fd, path, max_bytes);
-  ::close(fd);
+  auto content = open_and_drain(path, is_first ? 0 : O_NONBLOCK, max_bytes);
   if (!content) return content;
   if (!content->empty()) known->second = *content;
   return known->second;
+}
+
+Result<std::string> read_key_file(const std::string& path) {
+  constexpr std::size_t kMaxBytes = 1U << 20;
+  return is_pipe(path) ? read_key_pipe(path, kMaxBytes) : open_and_drain(path, 0, kMaxBytes);
 }
 
 }  // namespace etcdpp::base

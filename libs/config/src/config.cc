@@ -7,8 +7,6 @@
 
 #include <etcdpp/config/errc.h>
 
-#include "go_syntax.h"
-
 namespace etcdpp::config {
 
 namespace {

@@ -5,9 +5,9 @@
 
 #include <etcdpp/base/go_quote.h>
 #include <etcdpp/config/errc.h>
+#include <etcdpp/config/go_numbers.h>
 
 #include "flag_table.h"
-#include "go_syntax.h"
 #include "yaml_document.h"
 
 namespace etcdpp::config {

@@ -2,11 +2,10 @@
 
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/config/errc.h>
+#include <etcdpp/config/go_numbers.h>
 #include <etcdpp/config/identity.h>
 
 #include <doctest/doctest.h>
-
-#include "go_syntax.h"
 
 namespace etcdpp::config {
 namespace {

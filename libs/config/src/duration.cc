@@ -9,8 +9,6 @@
 #include <etcdpp/config/errc.h>
 #include <etcdpp/config/typed_time.h>
 
-#include "go_syntax.h"
-
 namespace etcdpp::config {
 
 namespace {

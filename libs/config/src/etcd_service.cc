@@ -5,9 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include <etcdpp/base/text.h>
 #include <etcdpp/config/flags.h>
-
-#include "go_syntax.h"
 
 namespace etcdpp::config {
 
@@ -40,14 +39,14 @@ std::string take_unquoted(std::string_view& text, std::string_view ends) {
 void read_service_variables(std::string_view text, ServiceVariables& variables) {
   while (!text.empty()) {
     const std::size_t end = std::min(text.find_first_of("=\n"), text.size());
-    std::string_view name = trimmed(text.substr(0, end));
-    if (name.starts_with("export ")) name = trimmed(name.substr(name.find(' ')));
+    std::string_view name = base::trimmed(text.substr(0, end));
+    if (name.starts_with("export ")) name = base::trimmed(name.substr(name.find(' ')));
     if (name.starts_with('#') || name.starts_with(';') || !text.substr(end).starts_with('=')) {
       text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
       continue;
     }
     text.remove_prefix(end + 1);
-    variables[std::string(name)] = trimmed(take_unquoted(text, "\n"));
+    variables[std::string(name)] = base::trimmed(take_unquoted(text, "\n"));
   }
 }
 

@@ -1,4 +1,5 @@
 #include <etcdpp/base/go_quote.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/config/feature_gates.h>
 
 #include <algorithm>
@@ -6,8 +7,7 @@
 #include <optional>
 
 #include <etcdpp/config/errc.h>
-
-#include "go_syntax.h"
+#include <etcdpp/config/go_numbers.h>
 
 namespace etcdpp::config {
 
@@ -41,14 +41,12 @@ base::Result<FeatureGates> parse_feature_gates(std::string_view text) {
   std::array<std::optional<bool>, kGates.size()> named{};
   std::optional<bool> all_alpha, all_beta;
   while (!text.empty()) {
-    const std::size_t comma = std::min(text.find(','), text.size());
-    const std::string_view item = text.substr(0, comma);
-    text.remove_prefix(std::min(comma + 1, text.size()));
+    const std::string_view item = base::take_until(text, ',');
     if (item.empty()) continue;
     const std::size_t equals = item.find('=');
-    const std::string_view name = trimmed(item.substr(0, equals));
+    const std::string_view name = base::trimmed(item.substr(0, equals));
     if (equals == std::string_view::npos) return refuse("missing bool value for " + std::string(name));
-    const std::string_view value_text = trimmed(item.substr(equals + 1));
+    const std::string_view value_text = base::trimmed(item.substr(equals + 1));
     const std::optional<bool> value = parse_go_bool(value_text);
     if (!value) {
       return refuse("invalid value of " + std::string(name) + "=" + std::string(value_text) +

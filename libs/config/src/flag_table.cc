@@ -6,9 +6,8 @@
 #include <etcdpp/base/go_quote.h>
 #include <etcdpp/config/duration.h>
 #include <etcdpp/config/errc.h>
+#include <etcdpp/config/go_numbers.h>
 #include <etcdpp/config/typed_time.h>
-
-#include "go_syntax.h"
 
 namespace etcdpp::config {
 

@@ -8,12 +8,12 @@
 
 #include <etcdpp/base/url_passwords.h>
 #include <etcdpp/config/errc.h>
+#include <etcdpp/config/go_numbers.h>
 #include <etcdpp/config/secrets.h>
 #include <etcdpp/config/typed_path.h>
 
 #include "config_file.h"
 #include "flag_table.h"
-#include "go_syntax.h"
 #include "idle_settings.h"
 #include "old_flags.h"
 

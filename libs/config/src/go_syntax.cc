@@ -1,15 +1,8 @@
-#include "go_syntax.h"
+#include <etcdpp/config/go_numbers.h>
 
 #include <limits>
 
 namespace etcdpp::config {
-
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view kSpace = " \t\r\n\v\f";
-  const auto first = text.find_first_not_of(kSpace);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kSpace) - first + 1);
-}
 
 std::optional<bool> parse_go_bool(std::string_view text) {
   for (const std::string_view yes : {"1", "t", "T", "true", "TRUE", "True"}) {

@@ -1,4 +1,5 @@
 #include <etcdpp/base/go_quote.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/config/initial_cluster.h>
 
 #include <netdb.h>
@@ -8,8 +9,6 @@
 #include <set>
 
 #include <etcdpp/config/errc.h>
-
-#include "go_syntax.h"
 
 namespace etcdpp::config {
 
@@ -39,9 +38,7 @@ Url resolved(Url url, const Resolver& resolve) {
 base::Result<InitialCluster> parse_initial_cluster(std::string_view text) {
   InitialCluster cluster;
   while (!text.empty()) {
-    const std::size_t comma = std::min(text.find(','), text.size());
-    const std::string_view item = text.substr(0, comma);
-    text.remove_prefix(std::min(comma + 1, text.size()));
+    const std::string_view item = base::take_until(text, ',');
     if (item.empty()) continue;
     const std::size_t equals = item.find('=');
     const std::string name(item.substr(0, equals));
@@ -119,19 +116,14 @@ base::Result<> check_local_member(const InitialCluster& cluster, const std::stri
   for (const std::string& url : listed) {
     if (std::find(announced.begin(), announced.end(), url) == announced.end()) missing.push_back(name + "=" + url);
   }
-  const auto join = [](const std::vector<std::string>& texts) {
-    std::string out;
-    for (const std::string& text : texts) out += (out.empty() ? "" : ",") + text;
-    return out;
-  };
   if (!missing.empty()) {
-    return refuse_cluster("--initial-cluster has " + join(missing) + " but missing from --initial-advertise-peer-urls=" +
-                  join(announced) + " (" + why + ")");
+    return refuse_cluster("--initial-cluster has " + base::joined(missing, ",") + " but missing from --initial-advertise-peer-urls=" +
+                  base::joined(announced, ",") + " (" + why + ")");
   }
   for (const std::string& url : announced) {
     if (std::find(listed.begin(), listed.end(), url) == listed.end()) missing.push_back(url);
   }
-  return refuse_cluster("--initial-advertise-peer-urls has " + join(missing) + " but missing from --initial-cluster=" +
+  return refuse_cluster("--initial-advertise-peer-urls has " + base::joined(missing, ",") + " but missing from --initial-cluster=" +
                 initial_cluster_text(cluster));
 }
 

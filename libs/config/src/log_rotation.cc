@@ -6,6 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <etcdpp/base/text.h>
 #include <etcdpp/config/errc.h>
 
 namespace etcdpp::config {
@@ -25,8 +26,7 @@ base::Result<LogRotation> parse_log_rotation(std::string_view json) {
   LogRotation rotation;
   for (auto entry = document.begin(); entry != document.end(); ++entry) {
     if (entry->is_null()) continue;
-    std::string key = entry.key();
-    std::ranges::transform(key, key.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    const std::string key = base::lower_case(entry.key());
     if (key == "localtime" || key == "compress") {
       if (!entry->is_boolean()) return invalid(key + " must be true or false");
       (key == "compress" ? rotation.compress : rotation.local_time) = entry->get<bool>();

@@ -2,10 +2,11 @@
 
 #include <algorithm>
 
+#include <etcdpp/base/text.h>
 #include <etcdpp/config/errc.h>
+#include <etcdpp/config/go_numbers.h>
 
 #include "flag_table.h"
-#include "go_syntax.h"
 
 namespace etcdpp::config {
 
@@ -84,9 +85,8 @@ std::string successor_text(const OldSetting& setting) {
 
 bool names_gate(std::string_view gates, std::string_view name) {
   while (!gates.empty()) {
-    const std::size_t comma = std::min(gates.find(','), gates.size());
-    if (trimmed(gates.substr(0, std::min(comma, gates.find('=')))) == name) return true;
-    gates.remove_prefix(std::min(comma + 1, gates.size()));
+    std::string_view gate = base::take_until(gates, ',');
+    if (base::trimmed(base::take_until(gate, '=')) == name) return true;
   }
   return false;
 }

@@ -1,4 +1,6 @@
 #include <etcdpp/base/go_quote.h>
+#include <etcdpp/base/text.h>
+#include <etcdpp/config/go_numbers.h>
 #include <etcdpp/config/posix_flags.h>
 
 #include <algorithm>
@@ -7,8 +9,6 @@
 #include <etcdpp/base/assert.h>
 #include <etcdpp/config/duration.h>
 #include <etcdpp/config/typed_time.h>
-
-#include "go_syntax.h"
 
 namespace etcdpp::config {
 namespace {
@@ -32,19 +32,8 @@ const char* type_name(FlagKind kind) {
 
 std::vector<std::string> split_list(std::string_view value) {
   std::vector<std::string> items;
-  while (!value.empty()) {
-    const auto comma = value.find(',');
-    items.emplace_back(value.substr(0, comma));
-    if (comma == std::string_view::npos) break;
-    value.remove_prefix(comma + 1);
-  }
+  while (!value.empty()) items.emplace_back(base::take_until(value, ','));
   return items;
-}
-
-std::string joined(const std::vector<std::string>& items) {
-  std::string out = "[";
-  for (const auto& item : items) out += (out.size() > 1 ? "," : "") + item;
-  return out + "]";
 }
 
 }  // namespace
@@ -106,7 +95,7 @@ std::expected<void, std::string> Flags::assign(Flag& flag, std::string_view valu
   if (flag.spec.kind == FlagKind::kList) {
     if (!flag.changed) flag.items.clear();
     for (auto& item : split_list(value)) flag.items.push_back(std::move(item));
-    flag.value = joined(flag.items);
+    flag.value = "[" + base::joined(flag.items, ",") + "]";
   } else {
     flag.value = std::string(value);
   }

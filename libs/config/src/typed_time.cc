@@ -8,6 +8,7 @@
 #include <string>
 
 #include <etcdpp/base/go_quote.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/config/errc.h>
 
 namespace etcdpp::config {
@@ -151,25 +152,18 @@ class DateReader {
   std::optional<std::chrono::minutes> offset_;
 };
 
-/// Pasted text often has white space around it.
-std::string_view without_white_space(std::string_view text) {
-  constexpr std::string_view kWhiteSpace = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(kWhiteSpace), text.size()));
-  return text.substr(0, text.find_last_not_of(kWhiteSpace) + 1);
-}
-
 }  // namespace
 
 base::Result<TypedTime> parse_time(std::string_view flag, std::string_view text, std::int64_t now_milliseconds) {
-  std::string plain(without_white_space(text));
+  // Pasted text often has white space around it.
+  std::string plain(base::trimmed(text));
   if (const auto ago = parse_duration(plain); ago && *ago >= base::Duration::zero())
     return TypedTime{now_milliseconds - *ago / std::chrono::milliseconds(1), true};
   if (plain.starts_with('@') && plain.find_first_not_of(".0123456789", 1) == std::string::npos)
     if (const auto since_1970 = parse_duration(plain.substr(1) + "s"))
       return TypedTime{*since_1970 / std::chrono::milliseconds(1), false};
 
-  for (char& c : plain)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  plain = base::lower_case(plain);
   std::string hint;
   for (const std::string_view form : kDateForms) {
     DateReader reader(plain);

@@ -1,4 +1,5 @@
 #include <etcdpp/base/go_quote.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/config/url.h>
 
 #include <algorithm>
@@ -6,8 +7,6 @@
 
 #include <etcdpp/base/url_passwords.h>
 #include <etcdpp/config/errc.h>
-
-#include "go_syntax.h"
 
 namespace etcdpp::config {
 
@@ -52,7 +51,7 @@ int Url::port() const {
 }
 
 base::Result<Url> parse_url(std::string_view raw) {
-  const std::string_view text = trimmed(raw);
+  const std::string_view text = base::trimmed(raw);
   const std::string shown = base::url_without_secrets(text);
   const auto go_error = [&](const std::string& what) { return refuse_url("parse " + base::go_quote(shown) + ": " + what); };
   for (const char c : text) {
@@ -66,9 +65,7 @@ base::Result<Url> parse_url(std::string_view raw) {
     if (letter(c) || (i > 0 && (digit(c) || c == '+' || c == '-' || c == '.'))) continue;
     if (c == ':') {
       if (i == 0) return go_error("missing protocol scheme");
-      scheme = text.substr(0, i);
-      std::transform(scheme.begin(), scheme.end(), scheme.begin(),
-                     [](char upper) { return upper >= 'A' && upper <= 'Z' ? static_cast<char>(upper | 0x20) : upper; });
+      scheme = base::lower_case(text.substr(0, i));
       rest = text.substr(i + 1);
     }
     break;
@@ -137,13 +134,6 @@ std::vector<std::string> url_texts(const std::vector<Url>& urls) {
   return texts;
 }
 
-std::string join_urls(const std::vector<Url>& urls) {
-  std::string text;
-  for (const Url& url : urls) {
-    if (!text.empty()) text += ',';
-    text += url.text();
-  }
-  return text;
-}
+std::string join_urls(const std::vector<Url>& urls) { return base::joined(url_texts(urls), ","); }
 
 }  // namespace etcdpp::config

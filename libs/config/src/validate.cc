@@ -8,8 +8,6 @@
 #include <etcdpp/config/errc.h>
 #include <etcdpp/config/zap_logger.h>
 
-#include "go_syntax.h"
-
 namespace etcdpp::config {
 
 namespace {

@@ -8,8 +8,7 @@
 
 #include <etcdpp/base/base64.h>
 #include <etcdpp/base/go_quote.h>
-
-#include "go_syntax.h"
+#include <etcdpp/config/go_numbers.h>
 
 namespace etcdpp::config {
 namespace {

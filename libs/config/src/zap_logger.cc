@@ -1,4 +1,5 @@
 #include <etcdpp/base/go_quote.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/config/zap_logger.h>
 
 #include <algorithm>
@@ -19,7 +20,6 @@
 #include <etcdpp/config/errc.h>
 #include <etcdpp/config/write_advice.h>
 
-#include "go_syntax.h"
 #include "journal.h"
 #include "renamed_file.h"
 #include "rotating_file.h"
@@ -115,8 +115,7 @@ void write_all(int descriptor, std::string_view bytes) {
 base::Result<LogOptions> log_options(std::string_view level, std::string_view format, const std::vector<std::string>& outputs) {
   LogOptions options;
   const auto refuse = [](std::string what) { return base::Error(Errc::kInvalidConfig, std::move(what)); };
-  std::string name(level);
-  std::transform(name.begin(), name.end(), name.begin(), [](unsigned char c) { return std::tolower(c); });
+  std::string name = base::lower_case(level);
   // The names that zap accepts in addition to those that it prints.
   if (name.empty()) name = "info";
   else if (name == "warning") name = "warn";

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <limits>
 
+#include <etcdpp/base/text.h>
 #include <etcdpp/net/grpc_call.h>
 
 namespace etcdpp::gateway {
@@ -21,15 +22,9 @@ constexpr std::string_view kHttpHeaders[] = {
     "host", "if-match", "if-modified-since", "if-none-match", "if-schedule-tag-match", "if-unmodified-since", "max-forwards", "origin", "pragma",
     "referer", "user-agent", "via", "warning"};
 
-std::string lower_case(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return out;
-}
-
 /// The name as Go writes it: "Grpc-Metadata-X-Bin".
 std::string canonical(std::string_view name) {
-  std::string out = lower_case(name);
+  std::string out = base::lower_case(name);
   for (std::size_t i = 0; i < out.size(); ++i) {
     if ((i == 0 || out[i - 1] == '-') && out[i] >= 'a' && out[i] <= 'z') out[i] = static_cast<char>(out[i] - 32);
   }
@@ -62,7 +57,7 @@ std::expected<CallHeaders, net::Status> CallHeaders::read(const net::HttpRequest
     headers.metadata_.emplace_back(std::move(name), value);
   };
   for (const auto& [name, value] : request.headers) {
-    const std::string key = lower_case(name);
+    const std::string key = base::lower_case(name);
     if (key == "grpc-timeout") {
       headers.timeout_ = parse_timeout(value);
       if (!headers.timeout_) return refuse("invalid grpc-timeout: " + value);

@@ -4,6 +4,8 @@
 #include <map>
 #include <optional>
 
+#include <etcdpp/base/text.h>
+
 #include "globals.h"
 
 namespace etcdpp::ctl {
@@ -67,12 +69,7 @@ std::string listed(const std::vector<const Command*>& commands, std::size_t widt
 
 std::string indented(std::string_view text) {
   std::string out;
-  while (!text.empty()) {
-    const auto end = text.find('\n');
-    out += "  " + std::string(text.substr(0, end)) + "\n";
-    if (end == std::string_view::npos) break;
-    text.remove_prefix(end + 1);
-  }
+  while (!text.empty()) out += "  " + std::string(base::take_until(text, '\n')) + "\n";
   return out;
 }
 

@@ -1,23 +1,12 @@
 #include "printer.h"
 
 #include <etcdpp/base/human_bytes.h>
+#include <etcdpp/base/text.h>
 
 #include "text/go_text.h"
 
 namespace etcdpp::ctl {
 namespace {
-
-template <class Texts>
-std::string joined(const Texts& texts, const char* separator) {
-  std::string out;
-  bool first = true;
-  for (const auto& text : texts) {
-    if (!first) out += separator;
-    first = false;
-    out += text;
-  }
-  return out;
-}
 
 const char* truth(bool value) {
   return value ? "true" : "false";
@@ -65,7 +54,7 @@ std::vector<std::vector<std::string>> member_rows(const etcdserverpb::MemberList
   std::vector<std::vector<std::string>> rows;
   for (const auto& member : response.members())
     rows.push_back({hex(member.id()), member.name().empty() ? "unstarted" : "started", member.name(),
-                    joined(member.peerurls(), ","), joined(member.clienturls(), ","), truth(member.islearner())});
+                    base::joined(member.peerurls(), ","), base::joined(member.clienturls(), ","), truth(member.islearner())});
   return rows;
 }
 
@@ -76,7 +65,7 @@ std::vector<std::vector<std::string>> status_rows(const std::vector<EndpointStat
                     size_text(status.dbsize()), size_text(status.dbsizeinuse()), percent_not_in_use(status),
                     size_text(status.dbsizequota()), truth(status.leader() == status.header().member_id()),
                     truth(status.islearner()), std::to_string(status.raftterm()), std::to_string(status.raftindex()),
-                    std::to_string(status.raftappliedindex()), joined(status.errors(), ", "),
+                    std::to_string(status.raftappliedindex()), base::joined(status.errors(), ", "),
                     status.downgradeinfo().targetversion(), truth(status.downgradeinfo().enabled())});
   return rows;
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include <etcdpp/base/text.h>
+
 namespace etcdpp::ctl {
 
 std::string MetricSample::label(std::string_view wanted) const {
@@ -24,8 +26,7 @@ std::string MetricSample::label(std::string_view wanted) const {
 }
 
 MetricSample take_sample(std::string_view& page) {
-  const std::string_view line = page.substr(0, page.find('\n'));
-  page.remove_prefix(std::min(page.size(), line.size() + 1));
+  const std::string_view line = base::take_until(page, '\n');
   const std::size_t name = std::min(line.find('{'), line.find(' '));
   const std::size_t space = line.rfind(' ');
   if (line.starts_with('#') || space == std::string_view::npos || space < name) return {};

@@ -4,6 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include <etcdpp/base/text.h>
+
 #include "cli/globals.h"
 #include "session.h"
 
@@ -30,12 +32,6 @@ bool has_variable(std::string_view flag) {
   return std::getenv(variable_of(flag).c_str()) != nullptr;
 }
 
-std::string endpoint_list(const std::vector<std::string>& endpoints) {
-  std::string list;
-  for (const std::string& endpoint : endpoints) list += (list.empty() ? "" : ",") + endpoint;
-  return list;
-}
-
 void repeat_if_given(const Session& session, std::string_view name, RepeatedFlags& repeated) {
   for (const Flags::Flag& flag : session.flags.all()) {
     if (flag.spec.name != name || !flag.changed) continue;
@@ -43,7 +39,7 @@ void repeat_if_given(const Session& session, std::string_view name, RepeatedFlag
       if (session.found.command().uses_cluster) return;  // the value is that of the variable
       repeated.hidden_variables.push_back(variable_of(name));
     }
-    std::string value = flag.spec.kind == FlagKind::kList ? endpoint_list(flag.items) : flag.value;
+    std::string value = flag.spec.kind == FlagKind::kList ? base::joined(flag.items, ",") : flag.value;
     if (name == "user") value = value.substr(0, value.find(':'));
     repeated.flags.push_back({"--" + std::string(name), value, flag.spec.kind == FlagKind::kBool});
     return;
@@ -78,7 +74,7 @@ base::ShellCommand printed_command(const Session& session, const std::vector<std
   RepeatedFlags repeated;
   for (const std::string_view name : kFlagsOfPlace)
     if (has_variable(name)) repeated.hidden_variables.push_back(variable_of(name));
-  repeated.flags.push_back({"--endpoints", endpoint_list(endpoints)});
+  repeated.flags.push_back({"--endpoints", base::joined(endpoints, ",")});
   return with_access(session, std::move(repeated));
 }
 

@@ -20,8 +20,7 @@ namespace {
 class Transfer {
  public:
   /// `copy` may be null.
-  Transfer(packing::Sink& packer, base::File* copy, const Interruption& interruption,
-           base::ProgressBar& progress)
+  Transfer(packing::Sink& packer, base::File* copy, const Interruption& interruption, base::ProgressBar& progress)
       : packer_(packer), copy_(copy), interruption_(interruption), progress_(progress) {
     if (copy != nullptr) copier_.emplace(*copy);
     progress.begin("saving", 0);

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <etcdpp/base/rfc3339.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/objects/errc.h>
 #include <etcdpp/wal/wal.h>
 
@@ -146,8 +147,8 @@ std::string PastSources::list_of_timelines() {
 
 std::string PastSources::about_objects(std::string text) const {
   for (const UnpackedSnapshot& snapshot : unpacked_)
-    text = with_address(std::move(text), snapshot.path, snapshot.address);
-  for (const auto& [path, address] : reader.origins()) text = with_address(std::move(text), path, address);
+    text = base::replaced(std::move(text), snapshot.path, snapshot.address);
+  for (const auto& [path, address] : reader.origins()) text = base::replaced(std::move(text), path, address);
   return text;
 }
 

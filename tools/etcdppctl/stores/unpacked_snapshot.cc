@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <utility>
 
+#include <etcdpp/base/text.h>
 #include <etcdpp/objects/errc.h>
 #include <etcdpp/packing/errc.h>
 #include <etcdpp/packing/file_sink.h>
@@ -47,14 +48,8 @@ base::Error UnpackedSnapshot::about_object(base::Error error) const {
   std::string& text = error.context;
   if (error.code == recovery::Errc::kWrongHash || error.code == recovery::Errc::kDamaged)
     text += " (mvccdump needs a plain file, which `age -d` and `zstd -d` make)";
-  text = with_address(std::move(text), path, address);
+  text = base::replaced(std::move(text), path, address);
   return error;
-}
-
-std::string with_address(std::string text, const std::string& path, const std::string& address) {
-  for (std::size_t at = 0; (at = text.find(path, at)) != std::string::npos; at += address.size())
-    text.replace(at, path.size(), address);
-  return text;
 }
 
 base::Result<UnpackedSnapshot> unpack_snapshot(const std::string& address,

@@ -23,9 +23,6 @@ struct UnpackedSnapshot {
   base::Error about_object(base::Error error) const;
 };
 
-/// Replaces the path of a working copy in a text.
-std::string with_address(std::string text, const std::string& path, const std::string& address);
-
 /// Streams the snapshot into a new file in `directory`, which the caller removes.
 /// Errors: those of the store and of packing, with the address and with advice.
 base::Result<UnpackedSnapshot> unpack_snapshot(const std::string& address,

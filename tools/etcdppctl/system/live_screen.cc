@@ -12,6 +12,8 @@
 #include <cstdlib>
 #include <string_view>
 
+#include <etcdpp/base/text.h>
+
 namespace etcdpp::ctl {
 namespace {
 
@@ -90,8 +92,7 @@ void LiveScreen::show(const std::string& text) {
   std::string out = "\x1b[H";
   std::string_view rest = text;
   for (std::size_t line = 0; line < height && !rest.empty(); ++line) {
-    const std::string_view whole = rest.substr(0, rest.find('\n'));
-    rest.remove_prefix(std::min(rest.size(), whole.size() + 1));
+    const std::string_view whole = base::take_until(rest, '\n');
     out += std::string(line == 0 ? "" : "\r\n") + std::string(whole.substr(0, width)) + "\x1b[K";
   }
   write_to_terminal(out + "\x1b[J");

@@ -3,9 +3,10 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include <cstddef>
 #include <istream>
 #include <ostream>
+
+#include <etcdpp/base/text.h>
 
 #include "interruption.h"
 
@@ -26,10 +27,7 @@ std::string ask_password(std::string_view question, std::istream& in, std::ostre
   std::getline(in, line);
   show_typing();
   out << '\n' << std::flush;
-  constexpr const char* kSpaces = " \t\r\v\f";
-  line.erase(line.find_last_not_of(kSpaces) + 1);
-  line.erase(0, line.find_first_not_of(kSpaces));
-  return line;
+  return std::string(base::trimmed(line));
 }
 
 }  // namespace etcdpp::ctl

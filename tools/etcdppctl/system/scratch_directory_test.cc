@@ -39,7 +39,8 @@ struct ScratchPlace {
   std::vector<std::string> left() const { return env.list(parent.path()).value(); }
 
   base::Env& env = base::posix_env();
-  const base::TemporaryDirectory parent = base::TemporaryDirectory::create(env, base::temporary_stem("scratch"), "").value();
+  const base::TemporaryDirectory parent =
+      base::TemporaryDirectory::create(env, base::temporary_stem("scratch"), "").value();
   const std::string result = parent.path() + "/result";
 };
 

@@ -3,8 +3,8 @@
 #include <string>
 #include <utility>
 
+#include <etcdpp/base/text.h>
 #include <etcdpp/packing/errc.h>
-#include <etcdpp/packing/small_file.h>
 #include <etcdpp/proto/raft_codec.h>
 #include <etcdpp/proto/wire.h>
 #include <etcdpp/wal/errc.h>
@@ -82,7 +82,7 @@ base::Result<std::vector<wal::Moment>> read_chunk(std::unique_ptr<base::File> fi
     const wal::Record& record = **next;
     if (is_of_type(record, wal::RecordType::kCrc)) {
       for (base::BytesView lines = record.data; !lines.empty();)
-        if (const auto moment = wal::parse_moment_line(packing::take_line(lines))) moments.push_back(*moment);
+        if (const auto moment = wal::parse_moment_line(base::take_until(lines, '\n'))) moments.push_back(*moment);
     } else if (is_of_type(record, wal::RecordType::kEntry)) {
       const EntryHead head = head_of(record.data);
       if (last == item.end.index || head.index != last + 1) return other;

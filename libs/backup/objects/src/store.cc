@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <etcdpp/base/go_quote.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/base/url_passwords.h>
 #include <etcdpp/objects/errc.h>
 
@@ -20,7 +21,7 @@ namespace {
 bool looks_like_url(std::string_view place) {
   if (place.starts_with("./")) return false;
   place.remove_prefix(std::min(place.find_first_not_of(" \t\"'"), place.size()));
-  const std::string text = lower_case(place);
+  const std::string text = base::lower_case(place);
   for (const char* beginning : {"s3:", "s3//", "gs:", "arn:", "http:", "https:"})
     if (text.starts_with(beginning)) return true;
   return text.contains("://") || text.substr(0, text.find_first_of("/\\")).ends_with(':');

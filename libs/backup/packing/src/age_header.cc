@@ -3,8 +3,8 @@
 #include <utility>
 
 #include <etcdpp/base/base64.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/packing/errc.h>
-#include <etcdpp/packing/small_file.h>
 
 #include "ciphers.h"
 
@@ -48,13 +48,13 @@ struct ParsedHeader {
 
 base::Result<ParsedHeader> parse_header(base::BytesView header) {
   std::string_view rest = header;
-  if (take_line(rest) != kVersionLine) return bad_header("has an unknown version");
+  if (base::take_until(rest, '\n') != kVersionLine) return bad_header("has an unknown version");
   ParsedHeader parsed;
   while (rest.starts_with(kStanzaMark)) {
-    const std::string_view arguments = take_line(rest);
-    const std::string_view body = take_line(rest);
+    const std::string_view arguments = base::take_until(rest, '\n');
+    const std::string_view body = base::take_until(rest, '\n');
     if (!arguments.starts_with(kX25519Mark)) {
-      for (std::string_view line = body; line.size() == kFullBodyLine;) line = take_line(rest);
+      for (std::string_view line = body; line.size() == kFullBodyLine;) line = base::take_until(rest, '\n');
       continue;
     }
     auto share = decode_exactly(arguments.substr(kX25519Mark.size()), kKeySize);
@@ -64,7 +64,7 @@ base::Result<ParsedHeader> parse_header(base::BytesView header) {
   }
   if (!rest.starts_with("--- ")) return bad_header("has a malformed line");
   parsed.covered = header.substr(0, header.size() - rest.size() + kMacMark.size());
-  auto mac = decode_exactly(take_line(rest).substr(kMacMark.size() + 1), kKeySize);
+  auto mac = decode_exactly(base::take_until(rest, '\n').substr(kMacMark.size() + 1), kKeySize);
   if (!mac) return bad_header("has a malformed checksum");
   parsed.mac = *std::move(mac);
   return parsed;

@@ -2,8 +2,9 @@
 
 #include <utility>
 
+#include <etcdpp/base/key_pipe.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/packing/errc.h>
-#include <etcdpp/packing/small_file.h>
 
 #include "bech32.h"
 #include "ciphers.h"
@@ -18,7 +19,7 @@ template <typename Key>
 base::Result<std::vector<Key>> parse_keys(std::string_view text, std::string_view prefix, const std::string& wanted) {
   std::vector<Key> keys;
   for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::string_view line = trimmed(take_line(text));
+    const std::string_view line = base::trimmed(base::take_until(text, '\n'));
     if (line.empty() || line.starts_with('#')) continue;
     auto key = decode_bech32(prefix, line);
     if (!key || key->size() != kKeySize)
@@ -36,7 +37,7 @@ base::Result<> add_keys_of_file(const std::string& path, base::Result<std::vecto
                                 std::vector<Key>& keys) {
   if (path.contains(kIdentityPrefix))
     return base::Error(Errc::kBadKey, "a secret key stands where the name of a file belongs");
-  ETCDPP_ASSIGN(const std::string text, read_small_file(path));
+  ETCDPP_ASSIGN(const std::string text, base::read_key_file(path));
   const auto more = parse(text);
   if (!more) return base::Error(Errc::kBadKey, path + ": " + more.error().context);
   keys.insert(keys.end(), more->begin(), more->end());

@@ -2,6 +2,7 @@
 #include <cctype>
 #include <ostream>
 
+#include <etcdpp/base/text.h>
 #include <etcdpp/config/url.h>
 
 #include "cluster_commands.h"
@@ -40,9 +41,7 @@ Outcome<std::vector<std::string>> given_urls(Session& session) {
 std::string too_many(const std::vector<std::string>& arguments) {
   std::string out = "too many arguments";
   for (const std::string& argument : arguments) {
-    std::string begin = argument.substr(0, 4);
-    std::ranges::transform(begin, begin.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    if (begin == "http") out += ", did you mean --peer-urls=" + argument;
+    if (base::lower_case(argument).starts_with("http")) out += ", did you mean --peer-urls=" + argument;
   }
   return out;
 }

@@ -1,5 +1,7 @@
 #include <chrono>
 
+#include <etcdpp/base/text.h>
+
 #include "cluster_commands.h"
 #include "session/session.h"
 #include "text/go_text.h"
@@ -8,12 +10,6 @@ namespace etcdpp::ctl {
 namespace {
 
 namespace pb = etcdserverpb;
-
-std::string listed(const std::vector<std::string>& endpoints) {
-  std::string out;
-  for (const auto& endpoint : endpoints) out += (out.empty() ? "" : " ") + endpoint;
-  return "[" + out + "]";
-}
 
 /// Looks for the leader among the endpoints, because only the leader can pass on its leadership. All calls together must
 /// end within --command-timeout.
@@ -44,7 +40,7 @@ Outcome<> run_move_leader(Session& session) {
     if (!response) return failed(response.error());
     return session.printer->move_leader(leader, *target, *response);
   }
-  return fail(kBadArgs, "no leader endpoint given at " + listed(endpoints));
+  return fail(kBadArgs, "no leader endpoint given at [" + base::joined(endpoints, " ") + "]");
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <charconv>
 #include <cstdint>
 
+#include <etcdpp/base/text.h>
 #include <etcdpp/objects/errc.h>
 #include <etcdpp/objects/store.h>
 
@@ -80,7 +81,7 @@ std::string Endpoint::url() const {
 }
 
 std::string Endpoint::host() const {
-  const std::string name = lower_case(authority.substr(0, port_position(authority)));
+  const std::string name = base::lower_case(authority.substr(0, port_position(authority)));
   return name.starts_with('[') ? name.substr(1, name.size() - 2) : name;
 }
 

@@ -3,8 +3,8 @@
 #include <nlohmann/json.hpp>
 
 #include <etcdpp/base/rfc3339.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/objects/errc.h>
-#include <etcdpp/packing/small_file.h>
 
 #include "text.h"
 
@@ -25,7 +25,7 @@ std::optional<std::int64_t> parse_expiration(std::string text) {
 }  // namespace
 
 base::Result<Credentials> checked_keys(const Credentials& given, const std::string& names) {
-  const auto clean = [](const std::string& text) { return std::string(packing::trimmed(text)); };
+  const auto clean = [](const std::string& text) { return std::string(base::trimmed(text)); };
   Credentials keys{clean(given.key_id), clean(given.secret), clean(given.session_token)};
   if (keys.key_id.empty() || keys.secret.empty()) return base::Error(Errc::kBadSettings, names + " are both needed");
   if (!is_visible_ascii(keys.key_id + keys.session_token))

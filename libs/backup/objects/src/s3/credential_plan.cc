@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <etcdpp/base/go_quote.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/objects/errc.h>
 
 #include "answers.h"
@@ -55,7 +56,7 @@ MaybePlan keys_in_variables(const Variables& variable, Rules rules) {
 }
 
 MaybePlan keys_in_section(const Section& section, Rules rules) {
-  return static_keys([&section](const std::string& name) { return setting(section, lower_case(name)); }, rules,
+  return static_keys([&section](const std::string& name) { return setting(section, base::lower_case(name)); }, rules,
                      "aws_access_key_id and aws_secret_access_key of the profile");
 }
 
@@ -66,7 +67,7 @@ std::string no_variables(const std::string&) {
 MaybePlan web_identity(const Variables& variable, const Section& section) {
   const auto value = [&](const std::string& name) {
     const std::string given = variable("AWS_" + name);
-    return given.empty() ? setting(section, lower_case(name)) : given;
+    return given.empty() ? setting(section, base::lower_case(name)) : given;
   };
   const WebIdentity identity{value("WEB_IDENTITY_TOKEN_FILE"), {value("ROLE_ARN"), value("ROLE_SESSION_NAME")}};
   if (identity.token_file.empty()) return std::nullopt;
@@ -103,7 +104,7 @@ MaybePlan container_agent(const Variables& variable) {
 MaybePlan instance_metadata(const Variables& variable, const Profile& profile) {
   const auto value = [&](const std::string& name) {
     const std::string given = variable("AWS_" + name);
-    return given.empty() ? profile[lower_case(name)] : given;
+    return given.empty() ? profile[base::lower_case(name)] : given;
   };
   const auto count = [&value](const std::string& name) {
     return static_cast<unsigned>(std::clamp<std::uint64_t>(parse_size(value(name)).value_or(1), 1, kMaxMetadataCount));
@@ -135,7 +136,7 @@ MaybePlan own_credentials(const Variables& variable, const Profile& profile) {
 }
 
 PlanResult named_source(const Variables& variable, const Profile& profile, const Profile& selected) {
-  const std::string source = lower_case(profile["credential_source"]);
+  const std::string source = base::lower_case(profile["credential_source"]);
   const auto needs = [&profile](const std::string& what) {
     return bad_profile(profile, "credential_source needs " + what);
   };

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <etcdpp/base/logger.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/net/http_client.h>
 #include <etcdpp/net/tls.h>
 #include <etcdpp/objects/errc.h>
@@ -30,7 +31,7 @@ class Reception final : public net::HttpClientHandler {
 
   void on_head(unsigned status, const net::HttpHeaders& headers) override {
     response_.status = status;
-    for (const auto& [name, value] : headers) response_.headers.emplace(lower_case(name), value);
+    for (const auto& [name, value] : headers) response_.headers.emplace(base::lower_case(name), value);
   }
   void on_body(std::string_view bytes) override {
     if (result) return;

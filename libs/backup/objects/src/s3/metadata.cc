@@ -2,8 +2,9 @@
 
 #include <utility>
 
+#include <etcdpp/base/key_pipe.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/objects/errc.h>
-#include <etcdpp/packing/small_file.h>
 
 #include "answers.h"
 
@@ -25,10 +26,10 @@ auto with_attempts(const InstanceMetadata& service, const Attempt& attempt) {
 
 base::Result<IssuedCredentials> MetadataClient::fetch(const ContainerAgent& agent) {
   const auto text =
-      agent.token_file.empty() ? base::Result<std::string>(agent.token) : packing::read_small_file(agent.token_file);
+      agent.token_file.empty() ? base::Result<std::string>(agent.token) : base::read_key_file(agent.token_file);
   if (!text)
     return base::Error(Errc::kBadSettings, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE: " + text.error().message());
-  const std::string_view token = packing::trimmed(*text);
+  const std::string_view token = base::trimmed(*text);
   if (token.contains('\r') || token.contains('\n'))
     return base::Error(Errc::kBadSettings, "the authorization token has several lines");
   Headers headers{{"accept", "application/json"}};
@@ -45,7 +46,7 @@ base::Result<IssuedCredentials> MetadataClient::fetch(const InstanceMetadata& se
     return base::Error(role.error().code,
                        role.error().context + "; check that the instance has a role" +
                            (session.empty() ? ", and that a container has a hop limit of at least 2" : ""));
-  const std::string target = folder + uri_encoded(packing::trimmed(*role), "+=,@");
+  const std::string target = folder + uri_encoded(base::trimmed(*role), "+=,@");
   return with_attempts(service, [&]() -> base::Result<IssuedCredentials> {
     ETCDPP_ASSIGN(const std::string document, get(service.server, service.timeout, target, session));
     return parse_credential_json(document, JsonFormat::kMetadata);
@@ -59,7 +60,7 @@ base::Result<Headers> MetadataClient::open_session(const InstanceMetadata& servi
     const base::Instant began = clock.now();
     const auto response = send(service.server, service.timeout, "PUT", "/latest/api/token", lifetime);
     if (response && response->succeeded())
-      return Headers{{"x-aws-ec2-metadata-token", std::string(packing::trimmed(response->body))}};
+      return Headers{{"x-aws-ec2-metadata-token", std::string(base::trimmed(response->body))}};
     const base::Error error = response ? error_of_answer(response->status, {}, {}) : response.error();
     if (error.code == Errc::kCancelled || (response && response->status == 400)) return error;
     // Beyond the hop limit, the response with the token never arrives.

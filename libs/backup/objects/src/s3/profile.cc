@@ -4,15 +4,16 @@
 #include <utility>
 
 #include <etcdpp/base/go_quote.h>
+#include <etcdpp/base/key_pipe.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/objects/errc.h>
-#include <etcdpp/packing/small_file.h>
 
 #include "text.h"
 
 namespace etcdpp::objects {
 namespace {
 
-using packing::trimmed;
+using base::trimmed;
 
 /// A comment after a value needs a blank before it, because a secret may contain these signs.
 std::string_view without_comment(std::string_view line) {
@@ -77,7 +78,7 @@ class SectionParser {
       return true;
     }
     if (delimiter > kMaxName) return false;
-    const std::string name = lower_case(trimmed(bare.substr(0, delimiter)));
+    const std::string name = base::lower_case(trimmed(bare.substr(0, delimiter)));
     (*section_)[nested ? last_ + '.' + name : name] = trimmed((name == kCommand ? line : bare).substr(delimiter + 1));
     if (nested) return true;
     last_ = name;
@@ -126,7 +127,7 @@ base::Result<Sections> read_aws_file(const Variables& variable, const std::strin
     if (home.empty()) return Sections();
     path.replace(0, 1, home);
   }
-  const auto text = packing::read_small_file(path);
+  const auto text = base::read_key_file(path);
   if (!text) {
     // A service often has a home that it may not enter.
     if (named.empty() || text.error().code == std::errc::no_such_file_or_directory) return Sections();

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <etcdpp/packing/small_file.h>
+#include <etcdpp/base/text.h>
 
 #include "answers.h"
 #include "text.h"
@@ -35,8 +35,8 @@ bool entry_covers(std::string entry, const Endpoint& server) {
 
 std::optional<Proxy> parse_proxy(std::string_view url) {
   constexpr std::string_view kScheme = "http://";
-  url = packing::trimmed(url);
-  if (lower_case(url).starts_with(kScheme)) url.remove_prefix(kScheme.size());
+  url = base::trimmed(url);
+  if (base::lower_case(url).starts_with(kScheme)) url.remove_prefix(kScheme.size());
   if (url.contains("://")) return std::nullopt;
   std::string login;
   if (const std::size_t at = url.rfind('@'); at != std::string_view::npos) {
@@ -51,11 +51,8 @@ std::optional<Proxy> parse_proxy(std::string_view url) {
 }
 
 bool bypasses_proxy(std::string_view no_proxy, const Endpoint& server) {
-  while (!no_proxy.empty()) {
-    const std::string_view entry = no_proxy.substr(0, no_proxy.find(','));
-    if (entry_covers(lower_case(packing::trimmed(entry)), server)) return true;
-    no_proxy.remove_prefix(std::min(entry.size() + 1, no_proxy.size()));
-  }
+  while (!no_proxy.empty())
+    if (entry_covers(base::lower_case(base::trimmed(base::take_until(no_proxy, ','))), server)) return true;
   return false;
 }
 

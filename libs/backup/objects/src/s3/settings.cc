@@ -4,6 +4,7 @@
 #include <initializer_list>
 
 #include <etcdpp/base/go_quote.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/objects/errc.h>
 
 #include "credential_plan.h"
@@ -86,13 +87,14 @@ base::Result<Headers> read_encryption(const Variables& variable) {
 
 void warn_of_unsupported(const Sources& sources, Settings& settings) {
   const auto warn_if = [&settings](const Given& given, std::string_view value) {
-    if (lower_case(given.value) == value) settings.warnings.push_back(given.name + " is ignored: it is not supported");
+    if (base::lower_case(given.value) == value)
+      settings.warnings.push_back(given.name + " is ignored: it is not supported");
   };
   warn_if(sources.first_of({"AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"}, {"ignore_configured_endpoint_urls"}), "true");
   warn_if(sources.first_of({"AWS_STS_REGIONAL_ENDPOINTS"}, {"sts_regional_endpoints"}), "legacy");
   warn_if(sources.first_of({}, {"s3.use_accelerate_endpoint"}), "true");
   for (const std::string name : {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"}) {
-    const Given key = sources.first_of({name}, {lower_case(name)});
+    const Given key = sources.first_of({name}, {base::lower_case(name)});
     if (key.value.starts_with('"') || key.value.starts_with('\''))
       settings.warnings.push_back(key.name + " begins with a quote, which counts as a part of it. Remove the quotes");
   }

@@ -2,18 +2,19 @@
 
 #include <utility>
 
+#include <etcdpp/base/key_pipe.h>
 #include <etcdpp/base/rfc3339.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/objects/errc.h>
-#include <etcdpp/packing/small_file.h>
 
 #include "answers.h"
 
 namespace etcdpp::objects {
 
 base::Result<IssuedCredentials> StsClient::assume(const WebIdentity& identity) {
-  const auto text = packing::read_small_file(identity.token_file);
+  const auto text = base::read_key_file(identity.token_file);
   if (!text) return base::Error(Errc::kBadSettings, text.error().code.message());
-  return call("AssumeRoleWithWebIdentity", identity.role, std::string(packing::trimmed(*text)), {});
+  return call("AssumeRoleWithWebIdentity", identity.role, std::string(base::trimmed(*text)), {});
 }
 
 base::Result<IssuedCredentials> StsClient::assume(const Role& role, const Credentials& caller) {

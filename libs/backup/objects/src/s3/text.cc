@@ -3,17 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include <etcdpp/base/text.h>
+
 namespace etcdpp::objects {
 
-std::string lower_case(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return lower;
-}
-
 bool is_true(std::string_view value) {
-  return lower_case(value) == "true";
+  return base::lower_case(value) == "true";
 }
 
 bool is_visible_ascii(std::string_view text) {

@@ -9,8 +9,6 @@ namespace etcdpp::objects {
 
 /// These pure functions parse the values of settings.
 
-/// Changes only ASCII letters.
-std::string lower_case(std::string_view text);
 /// As in botocore, every value but "true", in any case, is false.
 bool is_true(std::string_view value);
 /// Whether the text is printable ASCII without blanks, and so is safe in a header or a request line.

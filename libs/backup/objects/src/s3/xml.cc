@@ -6,7 +6,7 @@
 #include <memory>
 #include <utility>
 
-#include <etcdpp/packing/small_file.h>
+#include <etcdpp/base/text.h>
 
 namespace etcdpp::objects {
 namespace {
@@ -49,7 +49,7 @@ const XmlElement& XmlElement::operator[](std::string_view child) const {
 
 std::optional<XmlElement> parse_xml(std::string_view document) {
   // A server that needs long to answer sends blanks first.
-  document = packing::trimmed(document);
+  document = base::trimmed(document);
   const std::unique_ptr<XML_ParserStruct, decltype(&XML_ParserFree)> parser(XML_ParserCreate(nullptr), XML_ParserFree);
   if (!parser || document.empty()) return std::nullopt;
   TreeBuilder tree{.parser = parser.get()};

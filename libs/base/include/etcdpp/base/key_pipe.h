@@ -17,4 +17,7 @@ bool is_pipe(const std::string& path);
 /// Threads: any. Errors: those of the system, and file_too_large beyond `max_bytes`.
 Result<std::string> read_key_pipe(const std::string& path, std::size_t max_bytes);
 
+/// Reads a file of up to 1 MiB with keys or settings. It may be a pipe, as above.
+Result<std::string> read_key_file(const std::string& path);
+
 }  // namespace etcdpp::base
