@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <memory>
 #include <optional>
@@ -14,6 +13,7 @@
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/url_passwords.h>
 #include <etcdpp/net/check_servers.h>
+#include <etcdpp/net/host_addresses.h>
 #include <etcdpp/net/listener.h>
 
 #include "subcommand.h"
@@ -42,18 +42,7 @@ std::optional<HostAndPort> split_address(std::string_view address) {
 /// The addresses of a host as text. As in Go, those of IPv4 come first.
 std::vector<std::string> addresses_of(const std::string& host) {
   if (host == "localhost") return {"127.0.0.1", "::1"};
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (::getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) return {};
-  std::vector<std::string> addresses;
-  for (const addrinfo* one = found; one != nullptr; one = one->ai_next) {
-    std::array<char, NI_MAXHOST> text{};
-    if (::getnameinfo(one->ai_addr, one->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) == 0) {
-      addresses.emplace_back(text.data());
-    }
-  }
-  ::freeaddrinfo(found);
+  std::vector<std::string> addresses = net::find_addresses(host).value_or(std::vector<std::string>());
   std::ranges::stable_partition(addresses, [](const std::string& address) { return !address.contains(':'); });
   return addresses;
 }

@@ -60,7 +60,6 @@ class Raft {
   HardState hard_state() const { return {term_, has_bug(ClassicBug::kVoteNotPersisted) ? kNone : vote_, log_.committed()}; }
   SoftState soft_state() const { return {lead_, role_}; }
   NodeId lead_transferee() const { return lead_transferee_; }
-  Index pending_conf_index() const { return pending_conf_index_; }
   Index snapshot_index() const { return snapshot_index_; }
   const std::optional<Floor>& floor() const { return floor_; }
   bool may_campaign_alone() const;

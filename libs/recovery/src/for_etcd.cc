@@ -69,11 +69,6 @@ bool is_mount_point(const std::string& path) {
   return ::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, 0, &info) == 0 && (info.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
 }
 
-base::Result<> rename_aside(base::Env& env, const std::string& from, const std::string& to) {
-  ETCDPP_TRY(env.rename_to_new(from, to));
-  return env.sync_directory(base::parent_directory(to));
-}
-
 base::Result<std::string> version_in(base::Env& env, const std::string& path) {
   ETCDPP_ASSIGN(const auto source, inspect::database::open_source(env, path));
   std::string version;
@@ -133,7 +128,7 @@ base::Result<ConvertedForEtcd> convert_for_etcd(base::Env& env, const std::strin
   ETCDPP_ASSIGN(const Rival rival, look_at_rival(env, data_dir, *rest, state, progress));
   converted.consistent_index = rival == Rival::kSame ? state.consistent_index : last_to_apply(*rest);
   if (rival == Rival::kEmpty) converted.empty_database = unused_name(env, theirs + ".empty");
-  if (!dry_run && rival == Rival::kEmpty) ETCDPP_TRY(rename_aside(env, theirs, converted.empty_database));
+  if (!dry_run && rival == Rival::kEmpty) ETCDPP_TRY(rename_durably(env, theirs, converted.empty_database));
   if (!dry_run && (rival == Rival::kNone || rival == Rival::kEmpty)) {
     ETCDPP_ASSIGN(converted.consistent_index, write_database(env, *rest, theirs, progress));
   }
@@ -142,7 +137,7 @@ base::Result<ConvertedForEtcd> convert_for_etcd(base::Env& env, const std::strin
   // The log may have changed the version.
   ETCDPP_ASSIGN(converted.storage_version, version_in(env, dry_run ? from : theirs));
   if (!dry_run && own == from) ETCDPP_TRY(repair::retire_promises(env, data_dir));
-  if (!dry_run) ETCDPP_TRY(rename_aside(env, own, converted.kept));
+  if (!dry_run) ETCDPP_TRY(rename_durably(env, own, converted.kept));
   return converted;
 }
 

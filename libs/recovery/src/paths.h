@@ -15,6 +15,12 @@ inline std::string unused_name(base::Env& env, const std::string& first) {
   return name;
 }
 
+/// It fails with EEXIST if something has the name `to`.
+inline base::Result<> rename_durably(base::Env& env, const std::string& from, const std::string& to) {
+  ETCDPP_TRY(env.rename_to_new(from, to));
+  return env.sync_directory(base::parent_directory(to));
+}
+
 /// Puts a complete file in the place of another one, durably. If that fails, the new file is removed.
 inline base::Result<> replace_file(base::Env& env, const std::string& complete, const std::string& path) {
   if (auto renamed = env.rename(complete, path); !renamed) {

@@ -8,6 +8,8 @@
 #include <etcdpp/base/temporary.h>
 #include <etcdpp/recovery/volumes.h>
 
+#include "paths.h"
+
 namespace etcdpp::recovery {
 
 namespace {
@@ -50,11 +52,6 @@ base::Result<std::vector<NotedRenaming>> read_notes(base::File& notes) {
                            std::getline(fields, next.fingerprint, '\0');)
     noted.push_back(next);
   return noted;
-}
-
-base::Result<> rename_durably(base::Env& env, const std::string& from, const std::string& to) {
-  ETCDPP_TRY(env.rename_to_new(from, to));
-  return env.sync_directory(base::parent_directory(to));
 }
 
 }  // namespace

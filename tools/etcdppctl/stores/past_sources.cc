@@ -23,9 +23,7 @@ std::vector<std::string> chapters_in(const std::string& place) {
 
 /// Returns whether the place is an archive, or the folder of one timeline.
 base::Result<bool> add_archive(archive::Reader& reader, std::string place, const objects::StoreOptions& options) {
-  // open_store() explains what is wrong with a URL such as gs://BUCKET.
-  const bool is_url = objects::is_in_bucket(place) || (place.contains("://") && !base::posix_env().exists(place));
-  if (!is_url && !base::posix_env().list(place)) return false;
+  if (!objects::is_url(place) && !base::posix_env().list(place)) return false;
   if (place.size() > 1 && place.ends_with('/')) place.pop_back();
   const std::size_t name_at = place.rfind('/') + 1;
   const auto timeline = archive::parse_timeline(place.substr(name_at));

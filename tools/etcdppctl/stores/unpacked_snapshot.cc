@@ -36,8 +36,7 @@ base::Error with_advice(const base::Error& error, const std::string& address) {
 }  // namespace
 
 bool needs_unpacking(const std::string& address) {
-  if (objects::is_in_bucket(address)) return true;
-  if (!base::posix_env().exists(address)) return address.contains("://");  // open_store() explains such a URL
+  if (objects::is_url(address)) return true;
   if (std::error_code unknown; !std::filesystem::is_regular_file(address, unknown)) return false;
   const auto file = base::posix_env().open(address, base::OpenMode::kReadOnly);
   base::Bytes beginning(packing::kMagicBytes, '\0');

@@ -130,8 +130,7 @@ base::Result<std::optional<std::int64_t>> parse_time(const char* flag, const std
 }  // namespace
 
 bool is_archive(const std::string& place) {
-  if (objects::is_in_bucket(place) || split_place(place).second) return true;
-  if (!base::posix_env().exists(place)) return place.contains("://");  // open_store() explains such a URL
+  if (objects::is_url(place) || split_place(place).second) return true;
   if (base::posix_env().exists(wal::wal_directory(place))) return false;
   return std::ranges::any_of(names_in(place), [](const std::string& name) {
     return name == wal::kMomentsFile || archive::parse_timeline(name) || wal::parse_chapter_name(name);

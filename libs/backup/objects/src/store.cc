@@ -62,6 +62,10 @@ base::Result<std::unique_ptr<Store>> open_store(const std::string& place, const 
   return open_bucket(std::move(location), std::move(settings), std::move(http), options);
 }
 
+bool is_url(const std::string& place) {
+  return is_in_bucket(place) || (place.contains("://") && !base::posix_env().exists(place));
+}
+
 base::Result<> check_name(std::string_view name) {
   const std::string enclosed = "/" + std::string(name) + "/";
   if (enclosed.contains("//") || enclosed.contains("/./") || enclosed.contains("/../") || name.contains('\0'))

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include <etcdpp/base/key_prefix.h>
+#include <etcdpp/base/varint.h>
 
 namespace etcdpp::usage {
 namespace {
@@ -11,17 +12,6 @@ namespace {
 /// The numbers of the fields in etcd's messages.
 constexpr unsigned kKeyField = 1, kRangeEndField = 2, kLimitField = 3, kCountOnlyField = 9;
 constexpr unsigned kSuccessField = 2, kRequestRangeField = 1, kKeyValueField = 2;
-
-std::uint64_t take_varint(base::BytesView& rest) {
-  std::uint64_t value = 0;
-  for (unsigned shift = 0; shift < 64 && !rest.empty(); shift += 7) {
-    const auto byte = static_cast<unsigned char>(rest.front());
-    rest.remove_prefix(1);
-    value |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
-    if (byte < 0x80) break;
-  }
-  return value;
-}
 
 struct PartialField {
   base::BytesView bytes{};
@@ -32,9 +22,7 @@ struct PartialField {
 /// The first field with this number. Unlike proto::WireReader, this returns one that is cut off.
 PartialField find_field(base::BytesView rest, unsigned number) {
   constexpr unsigned kVarintType = 0, kBytesType = 2;
-  while (!rest.empty()) {
-    const std::uint64_t tag = take_varint(rest);
-    const std::uint64_t value = take_varint(rest);
+  for (std::uint64_t tag = 0, value = 0; base::take_varint(rest, tag) && base::take_varint(rest, value);) {
     if (tag == (number << 3 | kVarintType)) return {.varint = value};
     if ((tag & 7) == kVarintType) continue;
     if ((tag & 7) != kBytesType) break;

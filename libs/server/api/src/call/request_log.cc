@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <chrono>
 
-#include <fmt/chrono.h>
 #include <google/protobuf/io/coded_stream.h>
 
+#include <etcdpp/base/rfc3339.h>
 #include <etcdpp/config/duration.h>
 
 #include <etcdserverpb/rpc.pb.h>
@@ -70,11 +70,6 @@ const Descriptor* shown_type(std::string_view path) {
   return nullptr;
 }
 
-std::string wall_time(std::int64_t milliseconds) {
-  const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(milliseconds)};
-  return fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:03}Z", fmt::gmtime(std::chrono::system_clock::to_time_t(time)), milliseconds % 1000);
-}
-
 }  // namespace
 
 std::string request_text(const Descriptor& type, std::string_view head, std::size_t whole_bytes) {
@@ -92,7 +87,7 @@ void log_request(const net::SlowCall& call, const base::Clock& clock, base::Logg
   const std::int64_t keys = txn ? 0 : call.item_count;
   const auto write = [&](base::LogLevel level) {
     logger.write(level, {}, "request stats",
-                 {{"start time", wall_time(begun)},
+                 {{"start time", base::rfc3339(begun)},
                   {"time spent", config::go_duration(call.elapsed)},
                   {"remote", call.peer},
                   {"response type", call.method.path},

@@ -94,6 +94,8 @@ inline constexpr std::string_view kBucketScheme = "s3://";
 inline bool is_in_bucket(std::string_view place) {
   return place.starts_with(kBucketScheme);
 }
+/// Whether only open_store() can deal with the place: it is in a bucket, or it has "://" and is no existing path.
+bool is_url(const std::string& place);
 
 /// Fails with kBadName unless an object can have this name.
 base::Result<> check_name(std::string_view name);
