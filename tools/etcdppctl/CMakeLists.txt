@@ -15,7 +15,7 @@ add_library(etcdpp_ctl STATIC
   output/fields_printer.cc output/json_printer.cc output/printer.cc output/protobuf_printer.cc output/simple_printer.cc
   output/table_printer.cc output/yaml_printer.cc
   probes/member_load.cc probes/metric_sample.cc probes/metrics_page.cc probes/scraped_metrics.cc probes/past_changes.cc
-  probes/put_load.cc probes/resident_memory.cc probes/snapshot_download.cc probes/write_count.cc
+  probes/put_load.cc probes/snapshot_download.cc probes/write_count.cc
   reports/cluster_changes.cc reports/cluster_report.cc reports/forecast.cc reports/past_report.cc
   reports/recover_histories.cc reports/recover_report.cc reports/recover_state.cc reports/restored_commands.cc
   reports/top_reading.cc
@@ -27,7 +27,7 @@ add_library(etcdpp_ctl STATIC
   undelete/choice.cc undelete/cluster_source.cc undelete/file_sources.cc undelete/objects.cc undelete/order.cc
   undelete/past.cc undelete/plan.cc undelete/report.cc undelete/rounds.cc undelete/target.cc)
 target_sources(etcdpp_ctl PRIVATE
-  commands/cluster/member_repair_command.cc commands/cluster/named_member.cc probes/refill_call.cc probes/corrupt_keys_call.cc session/promotion.cc
+  commands/cluster/member_repair_command.cc commands/cluster/named_member.cc probes/corrupt_keys_call.cc session/promotion.cc
   commands/locks/candidacy.cc commands/locks/elect_command.cc commands/locks/lock_command.cc
   commands/locks/patient_client.cc
   commands/users/auth_commands.cc commands/users/role_commands.cc commands/users/user_commands.cc

@@ -1,5 +1,7 @@
 // Tests command lines that end before a request is sent.
 
+#include "probes/metrics_page.h"
+#include "probes/scraped_metrics.h"
 #include "session/session.h"
 
 #include <unistd.h>
@@ -12,7 +14,6 @@
 
 #include "cli/completion.h"
 #include "command_tree.h"
-#include "probes/resident_memory.h"
 
 using namespace etcdpp::ctl;
 
@@ -207,9 +208,9 @@ TEST_CASE("completion: a script for each shell names commands and flags") {
 }
 
 TEST_CASE("resident memory: its number in a page of metrics") {
-  CHECK(resident_memory_in("# TYPE process_resident_memory_bytes gauge\nprocess_resident_memory_bytes 4.5e+07\nx 1\n").value() == 45e6);
-  CHECK_FALSE(resident_memory_in("process_resident_memory 1\n"));
-  CHECK_FALSE(resident_memory_in(""));
-  CHECK_FALSE(resident_memory("https://127.0.0.1:1", {}));
-  CHECK_FALSE(resident_memory("127.0.0.1:1", {}));
+  const auto resident = [](std::string_view page) { return parse_member_metrics(page).process_resident_bytes; };
+  CHECK(resident("# TYPE process_resident_memory_bytes gauge\nprocess_resident_memory_bytes 4.5e+07\nx 1\n") == 45'000'000);
+  CHECK(resident("process_resident_memory 1\n") == 0);
+  CHECK(resident("") == 0);
+  for (const char* endpoint : {"https://127.0.0.1:1", "127.0.0.1:1"}) CHECK(fetch_metrics(endpoint, {}, std::chrono::seconds(30)).obstacle != Obstacle::kNone);
 }

@@ -130,6 +130,7 @@ std::string settings_text(const Flags& flags) {
 
 Outcome<> apply_environment(Flags& flags, char** environment, bool watches, std::ostream& err) {
   const auto globals = global_flags();
+  ZapLogger logger(err);
   std::vector<std::string> unknown;
   for (char** entry = environment; *entry; ++entry) {
     const std::string_view text = *entry;
@@ -144,21 +145,17 @@ Outcome<> apply_environment(Flags& flags, char** environment, bool watches, std:
       continue;
     }
     if (flags.changed(flag->name)) {
-      err << zap_line(base::LogLevel::kFatal, "", "globals.cc",
-                      "conflicting environment variable is shadowed by corresponding command-line flag (either unset "
-                      "environment variable or disable flag))",
-                      {{"environment-variable", name}});
+      logger.fatal("conflicting environment variable is shadowed by corresponding command-line flag (either unset "
+                   "environment variable or disable flag))",
+                   {{"environment-variable", name}});
       return fail(kError, "");
     }
     if (value.empty()) continue;
     // As in etcdctl, an invalid value leaves the default, with a warning.
     if (auto done = flags.set(flag->name, value); !done)
-      err << zap_line(base::LogLevel::kWarn, "", "globals.cc", "ignored environment variable",
-                      {{"environment-variable", text}, {"error", done.error()}});
+      logger.warn("ignored environment variable", {{"environment-variable", text}, {"error", done.error()}});
   }
-  for (const auto& variable : unknown)
-    err << zap_line(base::LogLevel::kWarn, "", "globals.cc", "unrecognized environment variable",
-                    {{"environment-variable", variable}});
+  for (const auto& variable : unknown) logger.warn("unrecognized environment variable", {{"environment-variable", variable}});
   return {};
 }
 

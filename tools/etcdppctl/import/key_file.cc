@@ -19,15 +19,12 @@ constexpr int kMaxDepth = 64;
 constexpr const char* kFormats = "import reads what `mvccdump export` or `etcdctl get -w json` prints";
 
 bool decode_hex(std::string_view text, base::Bytes& out) {
-  const auto digit = [](char c) {
-    const int lower = c | 0x20;
-    return c >= '0' && c <= '9' ? c - '0' : lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
-  };
   out.resize(text.size() / 2);
   for (std::size_t i = 0; i < out.size(); ++i) {
-    const int high = digit(text[2 * i]), low = digit(text[2 * i + 1]);
-    if (high < 0 || low < 0) return false;
-    out[i] = static_cast<char>(high * 16 + low);
+    const char* const digits = text.data() + 2 * i;
+    unsigned char byte = 0;
+    if (std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) return false;
+    out[i] = static_cast<char>(byte);
   }
   return text.size() % 2 == 0;
 }

@@ -38,24 +38,7 @@ class FieldsPrinter final : public Printer {
     header(response.header());
     boolean("Succeeded", response.succeeded());
     for (const auto& op : response.responses()) {
-      Outcome<> done;
-      switch (op.response_case()) {
-        case pb::ResponseOp::kResponsePut:
-          done = put(op.response_put());
-          break;
-        case pb::ResponseOp::kResponseRange:
-          done = range(op.response_range(), RangeView::kPairs);
-          break;
-        case pb::ResponseOp::kResponseDeleteRange:
-          done = delete_range(op.response_delete_range());
-          break;
-        case pb::ResponseOp::kResponseTxn:
-          done = txn(op.response_txn());
-          break;
-        case pb::ResponseOp::RESPONSE_NOT_SET:
-          break;
-      }
-      if (!done) return done;
+      if (auto done = operation(op); !done) return done;
     }
     return {};
   }

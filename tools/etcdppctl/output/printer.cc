@@ -19,6 +19,14 @@ std::string percent_not_in_use(const etcdserverpb::StatusResponse& status) {
 
 }  // namespace
 
+Outcome<> Printer::operation(const etcdserverpb::ResponseOp& op) {
+  if (op.has_response_put()) return put(op.response_put());
+  if (op.has_response_range()) return range(op.response_range(), RangeView::kPairs);
+  if (op.has_response_delete_range()) return delete_range(op.response_delete_range());
+  if (op.has_response_txn()) return txn(op.response_txn());
+  return {};
+}
+
 std::unique_ptr<Printer> make_printer(std::string_view format, Printer::Style style) {
   if (format == "simple") return make_simple_printer(style);
   if (format == "json") return make_json_printer(style);
@@ -33,17 +41,8 @@ const char* event_name(const mvccpb::Event& event) {
   return event.type() == mvccpb::Event::DELETE ? "DELETE" : "PUT";
 }
 
-const char* alarm_name(etcdserverpb::AlarmType alarm) {
-  switch (alarm) {
-    case etcdserverpb::NONE:
-      return "NONE";
-    case etcdserverpb::NOSPACE:
-      return "NOSPACE";
-    case etcdserverpb::CORRUPT:
-      return "CORRUPT";
-    default:
-      return "UNKNOWN";
-  }
+std::string alarm_name(etcdserverpb::AlarmType alarm) {
+  return etcdserverpb::AlarmType_IsValid(alarm) ? etcdserverpb::AlarmType_Name(alarm) : "UNKNOWN";
 }
 
 std::string permitted_range(const std::string& key, const std::string& range_end) {

@@ -109,6 +109,8 @@ class Printer {
   virtual Outcome<> past(const PastReport&) { return unsupported(); }
 
  protected:
+  /// Prints the response to one request of a transaction.
+  Outcome<> operation(const etcdserverpb::ResponseOp& op);
   std::unexpected<Failure> unsupported() const {
     return fail(kBadFeature, std::string(name_) + " not supported as output format");
   }
@@ -135,7 +137,7 @@ std::unique_ptr<Printer> make_printer(std::string_view format, Printer::Style st
 /// The name of an event in etcdctl's output: "PUT" or "DELETE".
 const char* event_name(const mvccpb::Event& event);
 /// The name of an alarm, such as "NOSPACE".
-const char* alarm_name(etcdserverpb::AlarmType alarm);
+std::string alarm_name(etcdserverpb::AlarmType alarm);
 
 /// The keys of a permission, as etcdctl writes them: "[a, b)", or "[a, <open ended>".
 std::string permitted_range(const std::string& key, const std::string& range_end);

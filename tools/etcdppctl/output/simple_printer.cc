@@ -40,24 +40,7 @@ class SimplePrinter final : public Printer {
     out() << (response.succeeded() ? "SUCCESS\n" : "FAILURE\n");
     for (const auto& op : response.responses()) {
       out() << '\n';
-      Outcome<> done;
-      switch (op.response_case()) {
-        case pb::ResponseOp::kResponsePut:
-          done = put(op.response_put());
-          break;
-        case pb::ResponseOp::kResponseRange:
-          done = range(op.response_range(), RangeView::kPairs);
-          break;
-        case pb::ResponseOp::kResponseDeleteRange:
-          done = delete_range(op.response_delete_range());
-          break;
-        case pb::ResponseOp::kResponseTxn:
-          done = txn(op.response_txn());
-          break;
-        case pb::ResponseOp::RESPONSE_NOT_SET:
-          break;
-      }
-      if (!done) return done;
+      if (auto done = operation(op); !done) return done;
     }
     return {};
   }

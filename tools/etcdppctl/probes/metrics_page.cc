@@ -84,10 +84,4 @@ FetchedPage fetch_page(const std::string& endpoint, const std::string& target, c
   return std::move(reader.page);
 }
 
-base::Result<std::string> metrics_page(const std::string& endpoint, const client::TlsOptions& tls, std::chrono::milliseconds limit) {
-  FetchedPage page = fetch_metrics(endpoint, tls, limit);
-  if (page.obstacle != Obstacle::kNone) return base::Error(std::make_error_code(std::errc::invalid_argument), page.error);
-  return std::move(page.text);
-}
-
 }  // namespace etcdpp::ctl

@@ -27,7 +27,4 @@ FetchedPage fetch_metrics(const std::string& endpoint, const client::TlsOptions&
 /// The same for any other path.
 FetchedPage fetch_page(const std::string& endpoint, const std::string& target, const client::TlsOptions& tls, std::chrono::milliseconds limit);
 
-/// Only the text of that page.
-base::Result<std::string> metrics_page(const std::string& endpoint, const client::TlsOptions& tls, std::chrono::milliseconds limit = std::chrono::seconds(30));
-
 }  // namespace etcdpp::ctl

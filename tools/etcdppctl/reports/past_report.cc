@@ -5,15 +5,10 @@
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/rfc3339.h>
 
+#include "recover_report.h"
+
 namespace etcdpp::ctl {
 namespace {
-
-std::string past_paragraph(const std::string& heading, const std::vector<std::string>& sentences) {
-  if (sentences.empty()) return "";
-  std::string text = "\n" + heading + "\n";
-  for (const std::string& sentence : sentences) text += "  " + base::printable(sentence) + "\n";
-  return text;
-}
 
 std::string utc(const wal::Moment& moment) { return base::rfc3339(moment.wall_milliseconds); }
 
@@ -67,7 +62,7 @@ std::vector<std::string> PastReport::notes() const {
 }
 
 std::string past_text(const PastReport& report) {
-  std::string text = past_paragraph("The state is made from this:", report.reasons()) + past_paragraph("Notes:", report.notes()) + "\n";
+  std::string text = paragraph("The state is made from this:", report.reasons()) + paragraph("Notes:", report.notes()) + "\n";
   if (report.dry_run) {
     for (const recovery::RevisionRange& range : report.ranges) text += "The revisions " + std::to_string(range.first) + " to " + std::to_string(range.last) + " can be restored.\n";
     const recovery::Times& times = report.history.times;

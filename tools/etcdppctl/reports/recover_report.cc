@@ -42,13 +42,6 @@ std::string entries(std::uint64_t first, std::uint64_t last) {
   return first == last ? "entry " + std::to_string(first) : "entries " + std::to_string(first) + " to " + std::to_string(last);
 }
 
-std::string paragraph(const std::string& heading, const std::vector<std::string>& sentences) {
-  if (sentences.empty()) return "";
-  std::string text = "\n" + heading + "\n";
-  for (const std::string& sentence : sentences) text += "  " + base::printable(sentence) + "\n";
-  return text;
-}
-
 /// Lists commands below a heading. They are not escaped like other text, because the operator pastes them into a shell.
 std::string command_paragraph(const std::string& heading, const std::vector<std::string>& commands) {
   if (commands.empty()) return "";
@@ -93,6 +86,13 @@ std::string nothing_lost_text(const RecoverReport& report) {
 }
 
 }  // namespace
+
+std::string paragraph(const std::string& heading, const std::vector<std::string>& sentences) {
+  if (sentences.empty()) return "";
+  std::string text = "\n" + heading + "\n";
+  for (const std::string& sentence : sentences) text += "  " + base::printable(sentence) + "\n";
+  return text;
+}
 
 std::uint64_t RecoverReport::cluster_id() const {
   std::uint64_t id = members[choice.member].cluster_id();

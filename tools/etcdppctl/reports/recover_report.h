@@ -95,4 +95,7 @@ inline const std::vector<std::string> kRecoverHeadings{"DIRECTORY", "NAME", "ID"
 /// Everything but the table.
 std::string recover_text(const RecoverReport& report);
 
+/// Lists sentences below a heading, or nothing if there are none.
+std::string paragraph(const std::string& heading, const std::vector<std::string>& sentences);
+
 }  // namespace etcdpp::ctl

@@ -1,9 +1,9 @@
 #include "top_reading.h"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
-#include <cstdio>
+
+#include <fmt/format.h>
 
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/human_bytes.h>
@@ -16,11 +16,7 @@ namespace {
 
 constexpr std::size_t kSlowestShown = 5;
 
-std::string with_decimals(double number, int decimals) {
-  std::array<char, 64> text{};
-  std::snprintf(text.data(), text.size(), "%.*f", decimals, number);
-  return text.data();
-}
+std::string with_decimals(double number, int decimals) { return fmt::format("{:.{}f}", number, decimals); }
 
 /// The load between two pages. There is none if the member has started again between them, because it counts from 0 then.
 std::optional<MemberLoad> load_between(const MemberLoad& before, const MemberLoad& now, double seconds) {

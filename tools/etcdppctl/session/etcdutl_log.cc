@@ -1,12 +1,12 @@
 #include "etcdutl_log.h"
 
-#include <array>
 #include <cstdint>
-#include <ctime>
 #include <ostream>
 
+#include <etcdpp/base/clock.h>
 #include <etcdpp/base/data_paths.h>
 #include <etcdpp/base/human_bytes.h>
+#include <etcdpp/base/rfc3339.h>
 #include <etcdpp/bolt/sha256.h>
 #include <etcdpp/recovery/errc.h>
 #include <etcdpp/wal/layout.h>
@@ -60,12 +60,9 @@ base::Result<std::string> both_digests(const std::string& snapshot) {
 }  // namespace
 
 void etcdutl_line(std::ostream& err, std::string_view level, std::string_view message, std::string_view fields) {
-  const std::time_t now = std::time(nullptr);
-  std::tm utc{};
-  ::gmtime_r(&now, &utc);
-  std::array<char, 32> time{};
-  std::strftime(time.data(), time.size(), "%Y-%m-%dT%H:%M:%SZ", &utc);
-  err << time.data() << '\t' << level << '\t' << message << (fields.empty() ? "" : "\t") << fields << '\n';
+  const std::string now = base::rfc3339(base::SystemClock().wall_milliseconds());
+  err << now.substr(0, now.find('.')) << "Z\t" << level << '\t' << message << (fields.empty() ? "" : "\t") << fields
+      << '\n';
 }
 
 void log_restoring(std::ostream& err, const recovery::RestoreOptions& options) {

@@ -13,7 +13,7 @@ Session::Session(Io& streams, std::string program_name, const Found& what, Flags
       found(what),
       flags(parsed),
       printer(std::move(output)),
-      logger_(streams.err) {}
+      logger_(streams.err, "etcd-client") {}
 
 Outcome<> Session::prepare() {
   if (prepared_) return {};

@@ -1,5 +1,9 @@
 #include "go_text.h"
 
+#include <charconv>
+
+#include <fmt/format.h>
+
 #include <etcdpp/base/json_string.h>
 #include <etcdpp/base/utf8.h>
 #include <etcdpp/config/go_numbers.h>
@@ -7,23 +11,11 @@
 namespace etcdpp::ctl {
 namespace {
 
-constexpr char kHex[] = "0123456789abcdef";
-int digit_value(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'z') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'Z') return c - 'A' + 10;
-  return 99;
-}
-
 /// Reads exactly `count` digits of `base`.
-bool take_digits(std::string_view& text, std::size_t count, unsigned base, std::uint32_t& value) {
+bool take_digits(std::string_view& text, std::size_t count, int base, std::uint32_t& value) {
   if (text.size() < count) return false;
-  value = 0;
-  for (std::size_t i = 0; i < count; ++i) {
-    const auto digit = static_cast<unsigned>(digit_value(text[i]));
-    if (digit >= base) return false;
-    value = value * base + digit;
-  }
+  const char* const end = text.data() + count;
+  if (std::from_chars(text.data(), end, value, base).ptr != end) return false;
   text.remove_prefix(count);
   return true;
 }
@@ -105,25 +97,11 @@ std::string json_quote(std::string_view bytes) { return base::json_string(bytes)
 
 std::string hex_escape(std::string_view bytes) {
   std::string out;
-  for (unsigned char c : bytes) {
-    out += "\\x";
-    out += kHex[c >> 4];
-    out += kHex[c & 0xF];
-  }
+  for (const unsigned char c : bytes) out += fmt::format("\\x{:02x}", c);
   return out;
 }
 
-std::string hex16(std::uint64_t id) {
-  std::string out(16, '0');
-  for (std::size_t i = 16; i-- > 0; id >>= 4) out[i] = kHex[id & 0xF];
-  return out;
-}
-
-std::string hex(std::uint64_t id) {
-  std::string out = hex16(id);
-  const auto first = out.find_first_not_of('0');
-  return first == std::string::npos ? "0" : out.substr(first);
-}
+std::string hex16(std::uint64_t id) { return fmt::format("{:016x}", id); }
 
 std::expected<std::int64_t, std::string> parse_int(std::string_view text, int base) {
   std::int64_t value = 0;
@@ -137,11 +115,6 @@ std::expected<std::uint64_t, std::string> parse_uint(std::string_view text, int 
   const auto error = config::parse_go_unsigned(text, value, static_cast<unsigned>(base));
   if (error != config::NumberError::kNone) return number_error("ParseUint", text, error);
   return value;
-}
-
-std::expected<bool, std::string> parse_bool(std::string_view text) {
-  if (const auto truth = config::parse_go_bool(text)) return *truth;
-  return number_error("ParseBool", text, config::NumberError::kSyntax);
 }
 
 }  // namespace etcdpp::ctl

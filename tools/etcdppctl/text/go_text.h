@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include <etcdpp/base/bytes.h>
 #include <etcdpp/base/go_quote.h>
 #include <etcdpp/config/duration.h>
 
@@ -13,6 +14,7 @@
 namespace etcdpp::ctl {
 
 using base::go_quote;
+using base::hex;
 using config::go_duration;
 
 /// Reads a Go string literal ("…" with escapes, or `…`) at the start of `text`, and removes it. If there is none, it
@@ -26,14 +28,12 @@ std::string json_quote(std::string_view bytes);
 /// Every byte as \xNN. This is the format of --hex.
 std::string hex_escape(std::string_view bytes);
 
-/// An id in hexadecimal: the first function writes 16 digits, the second one leaves out leading zeros.
+/// An id in 16 hexadecimal digits. hex() leaves out the leading zeros.
 std::string hex16(std::uint64_t id);
-std::string hex(std::uint64_t id);
 
-/// These correspond to strconv.ParseInt, ParseUint and ParseBool. Base 0 accepts the prefixes 0x, 0o and 0b. The error
+/// These correspond to strconv.ParseInt and ParseUint. Base 0 accepts the prefixes 0x, 0o and 0b. The error
 /// has Go's text.
 std::expected<std::int64_t, std::string> parse_int(std::string_view text, int base);
 std::expected<std::uint64_t, std::string> parse_uint(std::string_view text, int base);
-std::expected<bool, std::string> parse_bool(std::string_view text);
 
 }  // namespace etcdpp::ctl

@@ -6,6 +6,7 @@
 #include <doctest/doctest.h>
 
 #include <etcdpp/base/base64.h>
+#include <etcdpp/config/go_numbers.h>
 
 using namespace etcdpp::ctl;
 using etcdpp::base::base64;
@@ -80,6 +81,6 @@ TEST_CASE("go text: numbers are read with Go's complaints") {
   CHECK(parse_int("", 10).error() == "strconv.ParseInt: parsing \"\": invalid syntax");
   CHECK(parse_uint("ffffffffffffffff", 16).value() == std::numeric_limits<std::uint64_t>::max());
   CHECK(parse_uint("zz", 16).error() == "strconv.ParseUint: parsing \"zz\": invalid syntax");
-  CHECK(parse_bool("T").value());
-  CHECK_FALSE(parse_bool("maybe").has_value());
+  CHECK(config::parse_go_bool("T").value());
+  CHECK_FALSE(config::parse_go_bool("maybe").has_value());
 }

@@ -42,56 +42,31 @@ std::string unsigned_text(const FieldDescriptor& field, std::uint64_t value, IdS
   return std::to_string(value);
 }
 
-std::string single(const Message& message, const FieldDescriptor& field, IdStyle ids) {
+/// The value of a field or, if it is repeated, its element `i`.
+std::string value_json(const Message& message, const FieldDescriptor& field, int i, IdStyle ids) {
   const Reflection& in = *message.GetReflection();
+  const bool one = !field.is_repeated();
   switch (field.cpp_type()) {
     case FieldDescriptor::CPPTYPE_INT32:
-      return std::to_string(in.GetInt32(message, &field));
+      return std::to_string(one ? in.GetInt32(message, &field) : in.GetRepeatedInt32(message, &field, i));
     case FieldDescriptor::CPPTYPE_INT64:
-      return std::to_string(in.GetInt64(message, &field));
+      return std::to_string(one ? in.GetInt64(message, &field) : in.GetRepeatedInt64(message, &field, i));
     case FieldDescriptor::CPPTYPE_UINT32:
-      return std::to_string(in.GetUInt32(message, &field));
+      return std::to_string(one ? in.GetUInt32(message, &field) : in.GetRepeatedUInt32(message, &field, i));
     case FieldDescriptor::CPPTYPE_UINT64:
-      return unsigned_text(field, in.GetUInt64(message, &field), ids);
+      return unsigned_text(field, one ? in.GetUInt64(message, &field) : in.GetRepeatedUInt64(message, &field, i), ids);
     case FieldDescriptor::CPPTYPE_DOUBLE:
-      return std::to_string(in.GetDouble(message, &field));
+      return std::to_string(one ? in.GetDouble(message, &field) : in.GetRepeatedDouble(message, &field, i));
     case FieldDescriptor::CPPTYPE_FLOAT:
-      return std::to_string(in.GetFloat(message, &field));
+      return std::to_string(one ? in.GetFloat(message, &field) : in.GetRepeatedFloat(message, &field, i));
     case FieldDescriptor::CPPTYPE_BOOL:
-      return in.GetBool(message, &field) ? "true" : "false";
+      return (one ? in.GetBool(message, &field) : in.GetRepeatedBool(message, &field, i)) ? "true" : "false";
     case FieldDescriptor::CPPTYPE_ENUM:
-      return std::to_string(in.GetEnumValue(message, &field));
+      return std::to_string(one ? in.GetEnumValue(message, &field) : in.GetRepeatedEnumValue(message, &field, i));
     case FieldDescriptor::CPPTYPE_STRING:
-      return text_of(field, in.GetString(message, &field));
+      return text_of(field, one ? in.GetString(message, &field) : in.GetRepeatedString(message, &field, i));
     case FieldDescriptor::CPPTYPE_MESSAGE:
-      return message_json(in.GetMessage(message, &field), ids);
-  }
-  return "null";
-}
-
-std::string element(const Message& message, const FieldDescriptor& field, int i, IdStyle ids) {
-  const Reflection& in = *message.GetReflection();
-  switch (field.cpp_type()) {
-    case FieldDescriptor::CPPTYPE_INT32:
-      return std::to_string(in.GetRepeatedInt32(message, &field, i));
-    case FieldDescriptor::CPPTYPE_INT64:
-      return std::to_string(in.GetRepeatedInt64(message, &field, i));
-    case FieldDescriptor::CPPTYPE_UINT32:
-      return std::to_string(in.GetRepeatedUInt32(message, &field, i));
-    case FieldDescriptor::CPPTYPE_UINT64:
-      return unsigned_text(field, in.GetRepeatedUInt64(message, &field, i), ids);
-    case FieldDescriptor::CPPTYPE_DOUBLE:
-      return std::to_string(in.GetRepeatedDouble(message, &field, i));
-    case FieldDescriptor::CPPTYPE_FLOAT:
-      return std::to_string(in.GetRepeatedFloat(message, &field, i));
-    case FieldDescriptor::CPPTYPE_BOOL:
-      return in.GetRepeatedBool(message, &field, i) ? "true" : "false";
-    case FieldDescriptor::CPPTYPE_ENUM:
-      return std::to_string(in.GetRepeatedEnumValue(message, &field, i));
-    case FieldDescriptor::CPPTYPE_STRING:
-      return text_of(field, in.GetRepeatedString(message, &field, i));
-    case FieldDescriptor::CPPTYPE_MESSAGE:
-      return message_json(in.GetRepeatedMessage(message, &field, i), ids);
+      return message_json(one ? in.GetMessage(message, &field) : in.GetRepeatedMessage(message, &field, i), ids);
   }
   return "null";
 }
@@ -112,15 +87,15 @@ std::string message_json(const Message& message, IdStyle ids) {
       if (oneof->field(0) != &field) continue;
       const FieldDescriptor* chosen = in.GetOneofFieldDescriptor(message, oneof);
       add(camel_case(oneof->name()),
-          chosen ? '{' + json_quote(chosen->name()) + ':' + single(message, *chosen, ids) + '}' : "null");
+          chosen ? '{' + json_quote(chosen->name()) + ':' + value_json(message, *chosen, 0, ids) + '}' : "null");
     } else if (field.is_repeated()) {
       const int size = in.FieldSize(message, &field);
       if (size == 0) continue;
       std::string list = "[";
-      for (int at = 0; at < size; ++at) list += (at ? "," : "") + element(message, field, at, ids);
+      for (int at = 0; at < size; ++at) list += (at ? "," : "") + value_json(message, field, at, ids);
       add(field.name(), list + "]");
     } else if (in.HasField(message, &field)) {
-      add(field.name(), single(message, field, ids));
+      add(field.name(), value_json(message, field, 0, ids));
     }
   }
   return out + "}";

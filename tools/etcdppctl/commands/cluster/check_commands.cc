@@ -1,14 +1,16 @@
 #include <array>
-#include <cstdio>
 #include <ostream>
+
+#include <fmt/format.h>
 
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/progress_bar.h>
 
 #include "cli/kv_requests.h"
 #include "cluster_commands.h"
+#include "probes/metrics_page.h"
 #include "probes/put_load.h"
-#include "probes/resident_memory.h"
+#include "probes/scraped_metrics.h"
 #include "session/printed_command.h"
 #include "session/session.h"
 #include "system/interruption.h"
@@ -39,11 +41,7 @@ Outcome<Size> chosen_size(const Flags& flags) {
   return fail(kBadFeature, "unknown load option " + load);
 }
 
-std::string seconds_text(double seconds) {
-  std::array<char, 64> text{};
-  std::snprintf(text.data(), text.size(), "%fs", seconds);
-  return text.data();
-}
+std::string seconds_text(double seconds) { return fmt::format("{:f}s", seconds); }
 
 /// The keys of a check are removed after it, so there must be no others below its prefix.
 Outcome<> must_be_empty(const Session& session, client::Client& client, const std::string& prefix) {
@@ -144,9 +142,10 @@ Outcome<> run_perf(Session& session) {
 
 /// Says on standard output why the memory is unknown, as etcdctl does.
 Outcome<double> memory_of(Session& session, const std::string& endpoint, const char* when) {
-  const auto memory = resident_memory(endpoint, session.tls());
-  if (memory) return *memory;
-  session.io.out << "fetch error: " << memory.error().message() << "\nFAIL: Could not read process_resident_memory_bytes " << when << " the put operations.\n";
+  const FetchedPage page = fetch_metrics(endpoint, session.tls(), std::chrono::seconds(30));
+  const bool is_whole = page.obstacle == Obstacle::kNone;
+  if (const std::int64_t bytes = parse_member_metrics(page.text).process_resident_bytes; is_whole && bytes > 0) return static_cast<double>(bytes);
+  session.io.out << "fetch error: " << (is_whole ? "the page has no process_resident_memory_bytes" : page.error) << "\nFAIL: Could not read process_resident_memory_bytes " << when << " the put operations.\n";
   return fail(kError, "");
 }
 
@@ -174,9 +173,7 @@ Outcome<> run_datascale(Session& session) {
   if (!after) return std::unexpected(after.error());
   if (!print_errors(out, *result)) return fail(kError, "");
   if (interruption.happened()) return fail(kError, "interrupted after " + std::to_string(result->done) + " keys");
-  std::array<char, 64> megabytes{};
-  std::snprintf(megabytes.data(), megabytes.size(), "%.2f", (*after - *before) / (1024 * 1024));
-  out << "PASS: Approximate system memory used : " << megabytes.data() << " MB.\n";
+  out << fmt::format("PASS: Approximate system memory used : {:.2f} MB.\n", (*after - *before) / (1024 * 1024));
   return {};
 }
 

@@ -39,7 +39,7 @@ EndpointHealth ask_health(Session& session, const std::string& endpoint) {
   } else if (!alarms->alarms().empty()) {
     health.healthy = false;
     health.error = "Active Alarm(s): ";
-    for (const auto& alarm : alarms->alarms()) health.error += std::string(alarm_name(alarm.alarm())) + " ";
+    for (const auto& alarm : alarms->alarms()) health.error += alarm_name(alarm.alarm()) + " ";
   }
   return health;
 }

@@ -5,7 +5,7 @@
 
 #include "cluster_commands.h"
 #include "named_member.h"
-#include "probes/refill_call.h"
+#include "probes/unary_call.h"
 #include "session/cluster_survey.h"
 #include "session/session.h"
 #include "text/go_text.h"
@@ -41,13 +41,16 @@ Outcome<> run_repair(Session& session) {
   if (!token) return std::unexpected(token.error());
 
   const auto limit = std::max(kTimeForHashes, session.short_call().timeout.value_or(kTimeForHashes));
-  const auto status = call_refill(id, wrong.endpoint, session.tls(), *token, limit);
-  if (!status) return failed(status.error());
-  if (status->code == net::StatusCode::kUnimplemented)
+  net::GrpcRequest request{.path = "/etcdpp.Repair/Refill"};
+  request.metadata.emplace_back("member-id", hex(id));
+  const auto answer = call_unary(wrong.endpoint, session.tls(), *token, std::move(request), {}, limit);
+  if (!answer) return failed(answer.error());
+  const net::Status& status = answer->status;
+  if (status.code == net::StatusCode::kUnimplemented)
     return refused("it is etcd, or an older etcdpp, and cannot refill itself; if its keys differ, run " + replace);
-  if (status->message == net::GrpcClient::kNotSent)
+  if (status.message == net::GrpcClient::kNotSent)
     return refused("it does not answer at " + wrong.endpoint + "; start it, or if its machine is lost, run " + replace);
-  if (!status->ok()) return refused(status->message + (wrong.diverged() ? "; " + replace + " does without this" : ""));
+  if (!status.ok()) return refused(status.message + (wrong.diverged() ? "; " + replace + " does without this" : ""));
   session.io.out << "The keys of " << wrong.title() << " differ from those of a majority. It sets its files aside, "
                  << "and the leader refills it. To follow that, run:\n"
                  << report->command(id).word("status").text() << "\n";

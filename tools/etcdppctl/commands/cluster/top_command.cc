@@ -77,6 +77,8 @@ Outcome<> run_top(Session& session) {
                             .prefixes = static_cast<std::size_t>(flags.integer("prefixes")),
                             .may_watch = true});
   if (!live) return print_one_reading(session, sampler, interval);
+  // This may ask for a password, which the screen would take for keys.
+  if (auto prepared = session.silence_warnings(); !prepared) return prepared;
   watch_live(sampler, interval);
   return {};
 }

@@ -119,7 +119,7 @@ Outcome<> run_save(Session& session) {
   const base::Instant begin = clock.now();
   const std::string& endpoint = (*client)->options().endpoints.front();
   const auto log = [&session](std::string_view message, std::initializer_list<base::LogField> fields) {
-    if (session.program == kClientProgram) session.io.err << zap_line(base::LogLevel::kInfo, "", "etcdppctl/snapshot_commands.cc", message, fields);
+    if (session.program == kClientProgram) ZapLogger(session.io.err).info(message, fields);
   };
   base::ProgressBar bar(clock, base::ProgressBar::standard_error());
   std::string part;

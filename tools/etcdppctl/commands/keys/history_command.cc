@@ -81,7 +81,7 @@ Outcome<> run_history(Session& session) {
     print_change(printer,
                  {.at = {.main = kv.mod_revision(), .sub = 0},
                   .deleted = change.deleted,
-                  .kv = {.key = kv.key(), .create_revision = kv.create_revision(), .mod_revision = kv.mod_revision(), .version = kv.version(), .value = kv.value(), .lease = kv.lease()},
+                  .kv = view_of(kv),
                   .with_key = prefix,
                   .from_member = true},
                  values);
