@@ -15,7 +15,7 @@ add_library(etcdpp_ctl STATIC
   output/fields_printer.cc output/json_printer.cc output/printer.cc output/protobuf_printer.cc output/simple_printer.cc
   output/table_printer.cc output/yaml_printer.cc
   probes/member_load.cc probes/metric_sample.cc probes/metrics_page.cc probes/scraped_metrics.cc probes/past_changes.cc
-  probes/put_load.cc probes/resident_memory.cc probes/snapshot_download.cc probes/write_count.cc
+  probes/put_load.cc probes/snapshot_download.cc probes/write_count.cc
   reports/cluster_changes.cc reports/cluster_report.cc reports/forecast.cc reports/past_report.cc
   reports/recover_histories.cc reports/recover_report.cc reports/recover_state.cc reports/restored_commands.cc
   reports/top_reading.cc
@@ -27,7 +27,7 @@ add_library(etcdpp_ctl STATIC
   undelete/choice.cc undelete/cluster_source.cc undelete/file_sources.cc undelete/objects.cc undelete/order.cc
   undelete/past.cc undelete/plan.cc undelete/report.cc undelete/rounds.cc undelete/target.cc)
 target_sources(etcdpp_ctl PRIVATE
-  commands/cluster/member_repair_command.cc commands/cluster/named_member.cc probes/refill_call.cc probes/corrupt_keys_call.cc session/promotion.cc
+  commands/cluster/member_repair_command.cc commands/cluster/named_member.cc probes/corrupt_keys_call.cc session/promotion.cc
   commands/locks/candidacy.cc commands/locks/elect_command.cc commands/locks/lock_command.cc
   commands/locks/patient_client.cc
   commands/users/auth_commands.cc commands/users/role_commands.cc commands/users/user_commands.cc
@@ -36,7 +36,7 @@ target_sources(etcdpp_ctl PRIVATE
   commands/users/reset_root_command.cc)
 target_sources(etcdpp_ctl PRIVATE commands/cluster/ui_cluster.cc commands/cluster/ui_command.cc session/sampler.cc)
 target_sources(etcdpp_ctl PRIVATE
-  stores/packed_save.cc stores/snapshot_place.cc stores/unpacked_snapshot.cc system/cancellation.cc
+  stores/packed_save.cc stores/snapshot_place.cc stores/unpacked_snapshot.cc
   stores/past_fetch.cc stores/past_search.cc stores/past_sources.cc findings/archives.cc
   commands/files/archive_commands.cc commands/files/archive_verify_command.cc stores/high_water_mark.cc)
 target_link_libraries(etcdpp_ctl PRIVATE etcdpp::archive etcdpp::objects etcdpp::history)

@@ -1,23 +1,12 @@
 #include "printer.h"
 
 #include <etcdpp/base/human_bytes.h>
+#include <etcdpp/base/text.h>
 
 #include "text/go_text.h"
 
 namespace etcdpp::ctl {
 namespace {
-
-template <class Texts>
-std::string joined(const Texts& texts, const char* separator) {
-  std::string out;
-  bool first = true;
-  for (const auto& text : texts) {
-    if (!first) out += separator;
-    first = false;
-    out += text;
-  }
-  return out;
-}
 
 const char* truth(bool value) {
   return value ? "true" : "false";
@@ -29,6 +18,14 @@ std::string percent_not_in_use(const etcdserverpb::StatusResponse& status) {
 }
 
 }  // namespace
+
+Outcome<> Printer::operation(const etcdserverpb::ResponseOp& op) {
+  if (op.has_response_put()) return put(op.response_put());
+  if (op.has_response_range()) return range(op.response_range(), RangeView::kPairs);
+  if (op.has_response_delete_range()) return delete_range(op.response_delete_range());
+  if (op.has_response_txn()) return txn(op.response_txn());
+  return {};
+}
 
 std::unique_ptr<Printer> make_printer(std::string_view format, Printer::Style style) {
   if (format == "simple") return make_simple_printer(style);
@@ -44,17 +41,8 @@ const char* event_name(const mvccpb::Event& event) {
   return event.type() == mvccpb::Event::DELETE ? "DELETE" : "PUT";
 }
 
-const char* alarm_name(etcdserverpb::AlarmType alarm) {
-  switch (alarm) {
-    case etcdserverpb::NONE:
-      return "NONE";
-    case etcdserverpb::NOSPACE:
-      return "NOSPACE";
-    case etcdserverpb::CORRUPT:
-      return "CORRUPT";
-    default:
-      return "UNKNOWN";
-  }
+std::string alarm_name(etcdserverpb::AlarmType alarm) {
+  return etcdserverpb::AlarmType_IsValid(alarm) ? etcdserverpb::AlarmType_Name(alarm) : "UNKNOWN";
 }
 
 std::string permitted_range(const std::string& key, const std::string& range_end) {
@@ -65,7 +53,7 @@ std::vector<std::vector<std::string>> member_rows(const etcdserverpb::MemberList
   std::vector<std::vector<std::string>> rows;
   for (const auto& member : response.members())
     rows.push_back({hex(member.id()), member.name().empty() ? "unstarted" : "started", member.name(),
-                    joined(member.peerurls(), ","), joined(member.clienturls(), ","), truth(member.islearner())});
+                    base::joined(member.peerurls(), ","), base::joined(member.clienturls(), ","), truth(member.islearner())});
   return rows;
 }
 
@@ -76,7 +64,7 @@ std::vector<std::vector<std::string>> status_rows(const std::vector<EndpointStat
                     size_text(status.dbsize()), size_text(status.dbsizeinuse()), percent_not_in_use(status),
                     size_text(status.dbsizequota()), truth(status.leader() == status.header().member_id()),
                     truth(status.islearner()), std::to_string(status.raftterm()), std::to_string(status.raftindex()),
-                    std::to_string(status.raftappliedindex()), joined(status.errors(), ", "),
+                    std::to_string(status.raftappliedindex()), base::joined(status.errors(), ", "),
                     status.downgradeinfo().targetversion(), truth(status.downgradeinfo().enabled())});
   return rows;
 }

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <etcdpp/base/rfc3339.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/objects/errc.h>
 #include <etcdpp/wal/wal.h>
 
@@ -22,9 +23,7 @@ std::vector<std::string> chapters_in(const std::string& place) {
 
 /// Returns whether the place is an archive, or the folder of one timeline.
 base::Result<bool> add_archive(archive::Reader& reader, std::string place, const objects::StoreOptions& options) {
-  // open_store() explains what is wrong with a URL such as gs://BUCKET.
-  const bool is_url = objects::is_in_bucket(place) || (place.contains("://") && !base::posix_env().exists(place));
-  if (!is_url && !base::posix_env().list(place)) return false;
+  if (!objects::is_url(place) && !base::posix_env().list(place)) return false;
   if (place.size() > 1 && place.ends_with('/')) place.pop_back();
   const std::size_t name_at = place.rfind('/') + 1;
   const auto timeline = archive::parse_timeline(place.substr(name_at));
@@ -146,8 +145,8 @@ std::string PastSources::list_of_timelines() {
 
 std::string PastSources::about_objects(std::string text) const {
   for (const UnpackedSnapshot& snapshot : unpacked_)
-    text = with_address(std::move(text), snapshot.path, snapshot.address);
-  for (const auto& [path, address] : reader.origins()) text = with_address(std::move(text), path, address);
+    text = base::replaced(std::move(text), snapshot.path, snapshot.address);
+  for (const auto& [path, address] : reader.origins()) text = base::replaced(std::move(text), path, address);
   return text;
 }
 

@@ -14,8 +14,6 @@
 #include <etcdpp/objects/errc.h>
 #include <etcdpp/wal/layout.h>
 
-#include "work_directory.h"
-
 namespace etcdpp::history {
 namespace {
 
@@ -132,8 +130,7 @@ base::Result<std::optional<std::int64_t>> parse_time(const char* flag, const std
 }  // namespace
 
 bool is_archive(const std::string& place) {
-  if (objects::is_in_bucket(place) || split_place(place).second) return true;
-  if (!base::posix_env().exists(place)) return place.contains("://");  // open_store() explains such a URL
+  if (objects::is_url(place) || split_place(place).second) return true;
   if (base::posix_env().exists(wal::wal_directory(place))) return false;
   return std::ranges::any_of(names_in(place), [](const std::string& name) {
     return name == wal::kMomentsFile || archive::parse_timeline(name) || wal::parse_chapter_name(name);
@@ -143,8 +140,9 @@ bool is_archive(const std::string& place) {
 base::Result<ArchivedWal> fetch_wal(const std::string& place, const FetchOptions& options,
                                     base::ProgressBar& progress) {
   ETCDPP_ASSIGN(auto identities, packing::read_identities(options.identity_files));
-  ArchivedWal result{.source = {.range = options.range}};
-  ETCDPP_ASSIGN(result.files, WorkDirectory::create());
+  auto files = base::WorkDirectory::create(base::temporary_stem("etcdpp"), ".history");
+  if (!files) return files.error().with_next_step("name another directory in TMPDIR");
+  ArchivedWal result{.source = {.range = options.range}, .files = *std::move(files)};
   archive::Reader reader(base::posix_env(), std::move(identities), progress);
   const auto [root, only] = split_place(place);
   ETCDPP_ASSIGN(auto store, objects::open_store(root, options.store));

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <etcdpp/base/go_quote.h>
+#include <etcdpp/base/text.h>
 #include <etcdpp/base/url_passwords.h>
 #include <etcdpp/objects/errc.h>
 
@@ -20,7 +21,7 @@ namespace {
 bool looks_like_url(std::string_view place) {
   if (place.starts_with("./")) return false;
   place.remove_prefix(std::min(place.find_first_not_of(" \t\"'"), place.size()));
-  const std::string text = lower_case(place);
+  const std::string text = base::lower_case(place);
   for (const char* beginning : {"s3:", "s3//", "gs:", "arn:", "http:", "https:"})
     if (text.starts_with(beginning)) return true;
   return text.contains("://") || text.substr(0, text.find_first_of("/\\")).ends_with(':');
@@ -59,6 +60,10 @@ base::Result<std::unique_ptr<Store>> open_store(const std::string& place, const 
   for (const std::string& warning : settings.warnings) options.warn(warning);
   auto http = make_http(settings.ca_bundle);
   return open_bucket(std::move(location), std::move(settings), std::move(http), options);
+}
+
+bool is_url(const std::string& place) {
+  return is_in_bucket(place) || (place.contains("://") && !base::posix_env().exists(place));
 }
 
 base::Result<> check_name(std::string_view name) {
