@@ -146,6 +146,37 @@ TEST_CASE("hostile messages: refused, ignored or answered, and nothing that was 
   }
 }
 
+TEST_CASE("hostile messages: an entry that is replaced and sent again within one term is written again") {
+  Cluster cluster(true);
+  elect(cluster);
+  RawNode& node = *cluster[kFollower].node;
+  const auto append = [&](std::vector<Entry> entries) {
+    REQUIRE(node.step({.type = MessageType::kApp, .to = 1, .from = 3, .term = 4, .log_term = 2, .index = 5, .entries = std::move(entries)}));
+  };
+  const auto store = [&] {
+    Message write = node.ready().messages.back();
+    REQUIRE(cluster[kFollower].storage->append(write.entries));
+    return write;
+  };
+  const std::vector<Entry> first = {{.term = 3, .index = 6}, {.term = 3, .index = 7}};
+  append(first);
+  const Message written = store();
+  append({{.term = 4, .index = 6}});
+  store();
+  append(first);
+  REQUIRE(node.step_local(written.responses.back()));
+  CHECK(node.last_entry() == std::pair<Term, Index>(3, 7));
+  CHECK(store().entries == first);
+}
+
+TEST_CASE("hostile files: a log at the end of all indices is refused") {
+  MemoryStorage storage;
+  REQUIRE(storage.apply_snapshot(*snapshot(kEnd, {.voters = {1}})));
+  const auto node = RawNode::create({.id = 1, .storage = &storage});
+  REQUIRE_FALSE(node);
+  CHECK(node.error().code == Errc::kBadConfig);
+}
+
 TEST_CASE("hostile messages: the last of all terms ends elections, not the process") {
   Cluster cluster(true);
   elect(cluster);

@@ -58,6 +58,8 @@ Raft::Raft(const Config& config)
 base::Result<std::unique_ptr<Raft>> Raft::create(const Config& config) {
   ETCDPP_TRY(config.validate());
   ETCDPP_ASSIGN(const Storage::InitialState initial, config.storage->initial_state());
+  if (const Index last = config.storage->last_index(); last > kNoLimit / 2)
+    return base::Error(Errc::kBadConfig, fmt::format("the log ends at index {}, after which indexes could overflow", last));
   std::unique_ptr<Raft> raft(new Raft(config));
   const HardState& hard_state = initial.hard_state;
   RaftLog& log = raft->log_;

@@ -39,9 +39,10 @@ void Unstable::stable_to(EntryId id) {
   if (*ours != id.term)
     return say_.info("entry at (index,term)=({},{}) mismatched with entry at ({},{}) in unstable log; ignoring", id.index,
                      id.term, id.index, *ours);
+  // A faulty leader has replaced the entry, and then sent it again. The storage does not have this second copy.
+  if (id.index >= offset_in_progress_) return say_.info("entry at index {} was replaced since it was written; ignoring", id.index);
   const std::size_t stable = id.index + 1 - offset_;
   offset_ = id.index + 1;
-  offset_in_progress_ = std::max(offset_in_progress_, offset_);
   if (stable == size()) {
     entries_.clear();
     head_ = 0;
