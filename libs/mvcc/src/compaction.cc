@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include <etcdpp/base/assert.h>
 #include <etcdpp/base/failpoint.h>
 #include <etcdpp/base/storage_fault.h>
 #include <etcdpp/mvcc/errc.h>
@@ -126,6 +127,7 @@ base::Result<> Compaction::delete_some(backend::DeletionBatch& batch) {
   const ViewRef view = views_.current();
   if (view->store != store_) return {};  // The store was replaced, and its database is given up.
   if (!std::exchange(pass_.sorted, true)) std::sort(removed_.begin(), removed_.end());
+  ETCDPP_ASSERT(removed_.empty() || removed_.back().main <= job.revision, "a compaction deletes no row above its revision");
   const auto visited = job.visits_all_rows ? visit_all_rows(batch, job, view->index) : visit_removed_rows(batch);
   ETCDPP_ASSIGN(pass_.complete, visited ? visited : get_past(batch, visited.error()));
   if (!pass_.complete) return {};

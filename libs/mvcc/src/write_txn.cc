@@ -41,12 +41,9 @@ void WriteTxn::put(base::BytesView key, base::BytesView value, std::int64_t leas
   ++changes_;
 
   if (store_.leases_) {
-    if (lease != 0) {
-      const bool known = store_.leases_->attach(lease, key);
-      ETCDPP_ASSERT(known, "apply wrote a key under a lease that it has not checked");
-    } else if (before) {
-      store_.leases_->detach(key);
-    }
+    // A put with ignore_lease keeps the lease of the stored row, even if the database lacks that lease.
+    const bool attached = lease != 0 && store_.leases_->attach(lease, key);
+    if (!attached && before) store_.leases_->detach(key);
   }
   if (store_.observer_)
     store_.observer_->on_change(
@@ -115,6 +112,7 @@ std::int64_t WriteTxn::end() {
   ETCDPP_ASSERT(!ended_, "a write transaction ends once");
   ended_ = true;
   if (changes_ == 0) return begin_;
+  ETCDPP_ASSERT(store_.revision_ == begin_, "each revision belongs to one write transaction");
   store_.revision_ = begin_ + 1;
   if (store_.observer_) store_.observer_->on_end(begin_ + 1);
   return begin_ + 1;

@@ -14,7 +14,7 @@ class LeaseAttach {
   virtual ~LeaseAttach() = default;
 
   /// Attaches `key` to `lease`, which is never 0, and detaches the key from any other lease. Returns false if the lease
-  /// is unknown. Apply checks the lease first, so only a restore meets unknown leases; it counts their keys.
+  /// is unknown. That happens only to a stored row whose lease is missing: in a restore, or in a put that keeps it.
   virtual bool attach(std::int64_t lease, base::BytesView key) = 0;
   /// Detaches `key` from its lease, if it has one.
   virtual void detach(base::BytesView key) = 0;

@@ -189,6 +189,21 @@ TEST_CASE("apply: the cluster's version and members' attributes") {
                                 R"(={"id":171,"peerURLs":["http://peer:1"],"name":"m1","clientURLs":["http://client:1"]})"});
 }
 
+TEST_CASE("apply: a put keeps a lease that the database has lost") {
+  server::ApplyFixture fixture;
+  mvccpb::KeyValue row;
+  REQUIRE(google::protobuf::TextFormat::ParseFromString("key: 'a' create_revision: 2 mod_revision: 2 version: 1 lease: 7", &row));
+  fixture.backend->buffer().append_row(mvcc::RowKeyBytes({2, 0}, false), row.SerializeAsString());
+  fixture.backend->buffer().set_applied(1, 1);
+  fixture.commit();
+  fixture.open();
+  server::ApplyState state = fixture.state();
+  InternalRaftRequest request;
+  REQUIRE(google::protobuf::TextFormat::ParseFromString("put { key: 'a' value: 'v' ignore_lease: true }", &request));
+  CHECK(server::Applier(state).apply(request, 2, true).response.has_value());
+  CHECK(fixture.rows().back() == R"(3.0 key: "a" create_revision: 2 mod_revision: 3 version: 2 value: "v" lease: 7)");
+}
+
 TEST_CASE("apply: the last revision is followed by a refusal, and the store opens again") {
   server::ApplyFixture fixture;
   // A restore with --bump-revision leaves such a row without a key.
