@@ -153,6 +153,7 @@ void Backend::committed(const Commit& commit, bool with_buffer, std::uint64_t li
     allocated_bytes_.store(database_->environment().allocated_bytes(), std::memory_order_relaxed);
     committed_index_.store(commit.consistent_index, std::memory_order_release);
     if (with_buffer) {
+      ETCDPP_ASSERT(frozen_.front().sequence == committed_sequence_ + 1, "frozen buffers are committed in their order, each once");
       written = std::move(frozen_.front().buffer);
       committed_sequence_ = frozen_.front().sequence;
       frozen_.pop_front();

@@ -4,9 +4,30 @@
 #include <etcdpp/raft/conf_change_codec.h>
 #include <etcdpp/raft/errc.h>
 
+#include "classic_bugs.h"
 #include "raft.h"
 
 namespace etcdpp::raft {
+
+namespace {
+
+void assert_successor(const HardState& before, const HardState& next) {
+  ETCDPP_ASSERT(next.term >= before.term, "the term never falls");
+  ETCDPP_ASSERT(next.term > before.term || before.vote == kNone || next.vote == before.vote || has_bug(ClassicBug::kVoteTwiceInATerm),
+                "a vote does not change within its term");
+  ETCDPP_ASSERT(next.commit >= before.commit, "the commit index never falls");
+}
+
+// Raft::check() refuses a MsgApp that would break these. A stored log may have any terms, so only new entries are compared.
+void assert_in_order(std::span<const Entry> entries, Term current_term) {
+  for (std::size_t i = 1; i < entries.size(); ++i) {
+    ETCDPP_ASSERT(entries[i].index == entries[i - 1].index + 1, "new entries have consecutive indexes");
+    ETCDPP_ASSERT(entries[i].term >= entries[i - 1].term, "the terms of new entries never fall");
+  }
+  ETCDPP_ASSERT(entries.empty() || entries.back().term <= current_term, "no new entry has a future term");
+}
+
+}  // namespace
 
 base::Result<RawNode> RawNode::create(const Config& config) {
   ETCDPP_ASSIGN(std::unique_ptr<Raft> raft, Raft::create(config));
@@ -124,6 +145,8 @@ Ready RawNode::ready() {
   if (soft_state != previous_soft_state_) ready.soft_state = previous_soft_state_ = soft_state;
   const HardState hard_state = raft.hard_state();
   const auto next_entries = log.unstable().next_entries();
+  assert_successor(previous_hard_state_, hard_state);
+  assert_in_order(next_entries, hard_state.term);
   // A new commit index alone needs no sync, because the leader sends it again.
   ready.must_sync = !next_entries.empty() || hard_state.vote != previous_hard_state_.vote || hard_state.term != previous_hard_state_.term;
   if (hard_state != previous_hard_state_) ready.hard_state = previous_hard_state_ = hard_state;
@@ -134,6 +157,8 @@ Ready RawNode::ready() {
   std::vector<Entry> entries(next_entries.begin(), next_entries.end());
   std::vector<Entry> committed;
   log.next_committed_entries(!async_storage_writes_, committed);
+  ETCDPP_ASSERT(committed.empty() || !async_storage_writes_ || committed.back().index < log.unstable().offset() || has_bug(ClassicBug::kApplyBeforeDurable),
+                "an entry is durable before it is applied");
 
   // The acknowledgement covers all unstable entries, not only those in this Ready. This is right because writes are
   // done in order. If a new leader's entries have made an earlier acknowledgement invalid, this one replaces it.

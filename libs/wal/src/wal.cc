@@ -41,6 +41,7 @@ base::Result<> Wal::append_record(RecordType type, base::BytesView head, base::B
 
 // The data of a seal stay outside the chain of checksums, because etcd does not look at them.
 base::Result<> Wal::append_seal() {
+  ETCDPP_ASSERT(writer_->offset() == writer_->flushed_offset() || has_bug(KnownBug::kSealBeforeSync), "no unwritten record precedes a seal");
   const Seal seal{*secret_, static_cast<std::uint32_t>(held_.back().sequence), static_cast<std::uint32_t>(writer_->offset())};
   ETCDPP_TRY(append_frame(RecordType::kCrc, encode_seal(seal), {}));
   seal_due_ = false;
@@ -153,6 +154,7 @@ base::Result<> Wal::save_snapshot(const SnapshotMarker& marker) {
 base::Result<> Wal::flush_and_sync() {
   if (has_bug(KnownBug::kSealBeforeSync) && secret_) ETCDPP_TRY(append_seal());
   ETCDPP_TRY(writer_->flush());
+  ETCDPP_ASSERT(writer_->offset() == writer_->flushed_offset(), "a sync covers every appended record");
   must_sync_ = false;
   if (options_.unsafe_no_fsync) return {};
   ETCDPP_FAILPOINT("walBeforeSync");
@@ -183,6 +185,7 @@ base::Result<> Wal::end_segment() {
 }
 
 base::Result<> Wal::begin_segment(Preallocator::Prepared prepared) {
+  ETCDPP_ASSERT(!must_sync_, "a segment is synced before the next one begins");
   Segment next{held_.back().sequence + 1, newest_index_ + 1, "", std::move(prepared.file)};
   next.name = segment_name({next.sequence, next.index});
   writer_->reset(*next.file, 0);
@@ -209,6 +212,7 @@ base::Result<> Wal::release_to(std::uint64_t index) {
   if (above == held_.begin()) return {};
   const std::lock_guard lock(held_mutex_);
   held_.erase(held_.begin(), above - 1);
+  ETCDPP_ASSERT(!held_.empty() && held_.front().index < index, "the segment from which a start reads is not released");
   return {};
 }
 

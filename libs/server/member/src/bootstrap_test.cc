@@ -14,6 +14,7 @@
 #include <etcdpp/exchange/export.h>
 #include <etcdpp/member/member.h>
 #include <etcdpp/member/snapshot/received_snapshot.h>
+#include <etcdpp/raft/conf_change_codec.h>
 #include <etcdpp/repair/set_aside.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/wal/layout.h>
@@ -453,6 +454,23 @@ TEST_CASE("bootstrap: a log that has lost its newest segment is refused, unless 
   }
   CHECK(Life(directory, [](config::Config& config) { config.force_truncate_wal = true; }).serves());
   CHECK(Life(directory, sealed).serves());
+}
+
+TEST_CASE("member: messages to a learner with the id of a local thread do not reach the WAL") {
+  const DataDirectory directory;
+  Life life(directory);
+  MemberRecord learner;
+  learner.id = raft::kLocalAppendThread;
+  learner.peer_urls = {"http://127.0.0.1:1"};
+  const raft::ConfChange change{.type = raft::ConfChangeType::kAddLearnerNode, .node_id = learner.id, .context = member_json(learner)};
+  REQUIRE(life.member().receive({.type = raft::MessageType::kProp, .from = 2, .entries = {{.type = raft::EntryType::kConfChange, .data = raft::encode_conf_change(change)}}}));
+  life.put(1);
+  REQUIRE(life.member().facts()->membership.find(learner.id) != nullptr);
+  life.member().tick();
+  while (life.member().step_core()) {
+  }
+  REQUIRE(life.member().wal_loop().step());
+  CHECK(repair::read_promises(base::posix_env(), directory.path()).value().value().vote == life.member().state().member_id);
 }
 
 TEST_CASE("bootstrap: a member serves with a limit for requests that no request keeps") {

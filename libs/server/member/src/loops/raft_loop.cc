@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include <etcdpp/base/assert.h>
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/failpoint.h>
 #include <etcdpp/config/duration.h>
@@ -32,6 +33,11 @@ std::string way_to_replace(const ApplyLoop& apply, const MemberState& member) {
 void expect_leader_after_vote(MemberState& member, base::Instant now, base::Duration writing, base::Duration election_timeout) {
   if (writing == base::Duration::zero() || writing > 6 * election_timeout) return;
   member.succession_until = std::max<std::int64_t>(member.succession_until, (now + writing).time_since_epoch().count());
+}
+
+bool depends_on_wal(const raft::Message& message) {
+  using enum raft::MessageType;
+  return message.type == kAppResp || message.type == kVote || message.type == kVoteResp;
 }
 
 }  // namespace
@@ -132,11 +138,13 @@ void RaftLoop::handle_ready(raft::Ready ready) {
   std::vector<raft::Message> to_peers;
   raft::Message* append = nullptr;
   raft::Message* apply = nullptr;
+  // The recipient would not tell them apart, because a conf change can add a member with the id of a local thread.
   for (raft::Message& message : ready.messages) {
-    if (message.to == raft::kLocalAppendThread) append = &message;
-    else if (message.to == raft::kLocalApplyThread) apply = &message;
+    if (message.type == raft::MessageType::kStorageAppend) append = &message;
+    else if (message.type == raft::MessageType::kStorageApply) apply = &message;
     else to_peers.push_back(std::move(message));
   }
+  ETCDPP_ASSERT(std::ranges::none_of(to_peers, depends_on_wal), "votes and acknowledgements wait for the WAL");
   for (const raft::Message& message : to_peers)
     if (message.type == raft::MessageType::kSnap) ports_.holds.begin(message.to, message.snapshot->metadata.index);
   if (ports_.member.is_leader()) ETCDPP_FAILPOINT("raftBeforeLeaderSend");
@@ -150,14 +158,15 @@ void RaftLoop::handle_ready(raft::Ready ready) {
     // The leader checks at each append who has caught up. Otherwise it would keep entries for a follower that fails soon after.
     ports_.holds.release(node_.raw().applied(), [this](raft::NodeId id) { return match_of(id); });
     ports_.holds.appended(raft::payload_size(append->entries));
-    if (const auto appended = storage_->append(append->entries); !appended) {
-      ports_.failure.report("raft log in memory has a gap", appended.error());
-      return;
-    }
+    const auto appended = storage_->append(append->entries);
+    ETCDPP_ASSERT(appended, "the entries for the WAL continue it without a gap");
+    ETCDPP_ASSERT(append->entries.empty() || append->entries.front().index > ports_.member.committed, "no committed entry of the WAL is overwritten");
+    ETCDPP_ASSERT(commit <= storage_->last_index(), "a hard state commits only entries that the WAL gets with it or before it");
     wal_->append(std::move(*append));
     // Whoever reads this may rely on the hard state that is on its way into the log.
     if (commit != 0) ports_.member.committed.store(commit, std::memory_order_release);
   }
+  ETCDPP_ASSERT(!apply || apply->entries.back().index <= node_.raw().committed(), "apply gets only committed entries");
   if (apply) apply_->commit(std::move(*apply));
   ETCDPP_FAILPOINT("raftBeforeAdvance");
 }
@@ -357,6 +366,7 @@ void RaftLoop::compact_now(std::uint64_t index, std::uint64_t catchup) {
   if (index <= catchup) return;
   const std::uint64_t to = ports_.holds.limit(index - catchup, [this](raft::NodeId id) { return match_of(id); }, *storage_);
   if (to <= compacted_to_ || to < storage_->first_index()) return;
+  ETCDPP_ASSERT(to <= node_.raw().applied(), "only applied entries leave the log in memory");
   // The metadata of this snapshot go into a MsgSnap. Its body is newer (Peers::send).
   if (!storage_->create_snapshot(index, nullptr, {})) return;
   if (storage_->compact(to)) compacted_to_ = to;

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <limits>
 
+#include <etcdpp/base/assert.h>
 #include <etcdpp/base/failpoint.h>
 #include <etcdpp/base/no_space.h>
 #include <etcdpp/state/known_bugs.h>
@@ -102,11 +103,13 @@ base::Result<bool> WalLoop::write(raft::Message& message) {
   ETCDPP_ASSIGN(const bool fits, log_->make_room(message.entries));
   if (!fits) return false;
   if (message.term != 0) message.commit = std::max(message.commit, least_commit_);
+  ETCDPP_ASSERT(message.term == 0 || !written_ || std::pair(message.term, message.vote) >= *written_, "terms and votes reach the WAL in their order");
   if (message.snapshot) {
     ETCDPP_ASSIGN(const bool installed, install(message));
     if (!installed) return false;
   } else {
     ETCDPP_TRY(log_->append({message.term, message.vote, message.commit}, message.entries));
+    ETCDPP_ASSERT(message.entries.empty() || log_->needs_sync(), "new entries call for a sync");
   }
   if (message.term != 0) written_.emplace(message.term, message.vote);
   waiting_.push_back(std::move(message.responses));
@@ -153,6 +156,8 @@ base::Result<bool> WalLoop::seal_if_due() {
 base::Result<bool> WalLoop::install(raft::Message& message) {
   ETCDPP_TRY(sync_and_acknowledge());
   const raft::SnapshotMetadata& metadata = message.snapshot->metadata;
+  ETCDPP_ASSERT(metadata.index > installed_index_, "snapshots are installed in ascending order");
+  ETCDPP_ASSERT(message.commit >= metadata.index, "the marker of a snapshot is written with the hard state that makes it valid");
   const base::Result<> ready = snapshots_.before_marker(metadata);
   if (!ready && base::is_no_space(ready.error())) return false;
   ETCDPP_TRY(ready);
@@ -191,6 +196,10 @@ base::Result<> WalLoop::sync_and_acknowledge() {
     ETCDPP_FAILPOINT("raftAfterSave");
   }
   ETCDPP_TRY(keep_promises());
+  // A full segment calls for a sync too, although its records are durable.
+  ETCDPP_ASSERT(!log_->needs_sync() || segment_full_, "records are synced before they are acknowledged");
+  ETCDPP_ASSERT(!promises_ || !written_ || *written_ == std::pair(promises_->promises()->term, promises_->promises()->vote),
+                "the promises have a term and a vote before these are acknowledged");
   for (auto& responses : waiting_) acknowledgements_.append_durable(std::move(responses));
   waiting_.clear();
   return {};

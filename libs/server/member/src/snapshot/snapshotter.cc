@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include <etcdpp/base/assert.h>
 #include <etcdpp/base/no_space.h>
 #include <etcdpp/state/small_buckets.h>
 #include <etcdpp/wal/snapshot_file.h>
@@ -48,6 +49,8 @@ void Snapshotter::save(raft::Snapshot snapshot, bool downgrades) {
   // (docs/adr/0002-wal-release.md).
   ports_.commit([this, downgrades, snapshot = std::move(snapshot)](const base::Result<backend::Commit>& committed) {
     if (!committed) return;  // the commit loop has already reported the error
+    ETCDPP_ASSERT(committed->consistent_index >= snapshot.metadata.index,
+                  "the WAL is released only up to what the database has committed");
     const base::Instant begin = ports_.clock.now();
     wal::SnapshotFileTimes times{ports_.clock};
     const auto written = write_file(snapshot, times);

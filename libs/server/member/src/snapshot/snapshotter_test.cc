@@ -69,7 +69,7 @@ TEST_CASE_FIXTURE(SnapshotBench, "snapshotter: database, file, marker, and only 
   REQUIRE(commits.size() == 1);
   CHECK_FALSE(has_file(101));
   CHECK(markers.empty());
-  commits[0](backend::Commit{});
+  commits[0](backend::Commit{.consistent_index = 101});
   REQUIRE(markers == std::vector<std::uint64_t>{101});
   release();
   apply(301);
@@ -85,7 +85,7 @@ TEST_CASE_FIXTURE(SnapshotBench, "snapshotter: a commit that fails releases noth
 
 TEST_CASE_FIXTURE(SnapshotBench, "snapshotter: the count begins anew at a snapshot from another member") {
   apply(101);
-  commits.at(0)(backend::Commit{});
+  commits.at(0)(backend::Commit{.consistent_index = 101});
   snapshotter.installed(500);
   release();
   apply(600);

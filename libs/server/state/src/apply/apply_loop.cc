@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <etcdpp/base/assert.h>
 #include <etcdpp/base/failpoint.h>
 #include <etcdpp/base/human_bytes.h>
 #include <etcdpp/base/shell_command.h>
@@ -77,6 +78,7 @@ bool ApplyLoop::step(Entries entries) {
   step_due_.store(waits_.empty() ? std::min(now + kIdleStep, state_->backend.freeze_due_at().value_or(base::Instant::max())) : now, std::memory_order_relaxed);
   // When a buffer is committed, the newest View no longer needs it, and a compaction may begin.
   if (const std::uint64_t committed = state_->backend.committed_index(); committed != seen_committed_index_) {
+    ETCDPP_ASSERT(committed <= applied_index_ || has_bug(KnownBug::kIndexBeforeEntry), "the database commits only applied entries");
     seen_committed_index_ = committed;
     publish_due_ = true;
   }
@@ -87,6 +89,7 @@ bool ApplyLoop::step(Entries entries) {
     did = true;
   }
   if (publish_due_ || applied_index_ != published_index_) publish();
+  ETCDPP_ASSERT(published_index_ == applied_index_, "a write is visible before it is answered");
   answers_.flush();
   if (!acknowledgements_.empty()) {
     ports_.raft.apply_done(std::exchange(acknowledgements_, {}));
@@ -202,18 +205,22 @@ bool ApplyLoop::apply_message(raft::Message& message) {
       state_->backend.buffer().set_applied(entry.index, entry.term);
       if (state_->backend.freeze()) ports_.wake_commit();
     }
+    backend::WriteBuffer& buffer = state_->backend.buffer();
+    const std::int64_t revision = state_->store.revision();
     apply_entry(entry);
+    ETCDPP_ASSERT(&state_->backend.buffer() == &buffer, "the rows of an entry are committed together with its index");
+    ETCDPP_ASSERT(state_->store.revision() == revision || state_->store.revision() - 1 == revision, "an entry keeps the revision, or raises it by one");
     // The entries before it count as applied, so the next step goes on here.
     if (long_entry_waits_.load(std::memory_order_relaxed)) return false;
     // An entry that stopped the member must not count as applied, because the next start has to see it again.
     if (ports_.failure.failed()) return false;
     applied_index_ = entry.index;
     if (std::exchange(applied_term_, entry.term) != entry.term) ports_.on_new_term();
-    backend::WriteBuffer& buffer = state_->backend.buffer();
     buffer.set_applied(entry.index, entry.term);
     state_sums_.note(entry.index, buffer.state_sum());
     if (state_->backend.freeze_if_due(state_->clock.now())) note_frozen();
   }
+  ETCDPP_ASSERT(is_replaced(message) || message.entries.back().index <= applied_index_, "entries are applied before raft is told so");
   for (raft::Message& response : message.responses) acknowledgements_.push_back(std::move(response));
   return true;
 }
