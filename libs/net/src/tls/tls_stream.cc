@@ -5,6 +5,7 @@
 
 #include "certificates/certificate.h"
 #include "certificates/host_names.h"
+#include "loop/out_buffer.h"
 #include "tls_failure.h"
 
 namespace etcdpp::net {
@@ -18,8 +19,8 @@ constexpr unsigned kMaxIdleMessages = 32;
 constexpr std::size_t kReceivesPerStep = 8;
 
 /// The records that OpenSSL has made during the present operation of this thread.
-std::string& sealed_records() {
-  thread_local std::string records;
+OutBuffer& sealed_records() {
+  thread_local OutBuffer records(TlsStream::kMaxSealed);
   return records;
 }
 
@@ -54,7 +55,7 @@ const BIO_METHOD* TlsStream::socket_method() {
       return got;
     });
     BIO_meth_set_write(made, [](BIO*, const char* bytes, int size) {
-      sealed_records().append(bytes, static_cast<std::size_t>(size));
+      sealed_records().append({bytes, static_cast<std::size_t>(size)});
       return size;
     });
     BIO_meth_set_ctrl(made, [](BIO*, int command, long, void*) -> long { return command == BIO_CTRL_FLUSH ? 1 : 0; });
@@ -223,13 +224,13 @@ bool TlsStream::seal(const char* bytes, std::size_t size) {
 }
 
 bool TlsStream::send_sealed() {
-  std::string& records = sealed_records();
+  const std::string_view records = sealed_records().view();
   if (records.empty()) return true;
   const IoResult put =
       unsent_.empty() ? socket_->write(records.data(), records.size()) : IoResult{IoState::kWouldBlock};
   const bool alive = put.state != IoState::kClosed && unsent_.size() < kMaxUnsent;
-  if (alive) unsent_.append(records, put.bytes);
-  records.clear();
+  if (alive) unsent_.append(records.substr(put.bytes));
+  sealed_records().clear();
   write_ended_ |= !alive;
   return alive;
 }
