@@ -249,6 +249,7 @@ struct Http2Callbacks {
                            nghttp2_data_source* source, void* user) {
     Http2Session& s = self(user);
     auto& call = *static_cast<Http2Call*>(source->ptr);
+    room = std::min(room, std::max(s.filling_->room(), kShortestCutFrame));
     // The data is written directly to the output, after the room for the frame's header, which send_data writes next.
     const Http2Call::Fill filled = call.fill(s.filling_->reserve(kFrameHeader + room) + kFrameHeader, room);
     if (filled.waiting) return NGHTTP2_ERR_DEFERRED;
@@ -284,6 +285,8 @@ struct Http2Callbacks {
   }
 
   static constexpr std::size_t kFrameHeader = 9;
+  /// A DATA frame is cut where the output is full, but not below this size.
+  static constexpr std::size_t kShortestCutFrame = 1024;
 
   static nghttp2_session_callbacks* make() {
     nghttp2_session_callbacks* callbacks = nullptr;
