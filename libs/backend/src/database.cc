@@ -84,8 +84,8 @@ base::Result<std::optional<base::BytesView>> ReadTransaction::join(base::BytesVi
   RowJoin join;
   auto taken = join.take(row_key, head);
   const char* at = head.data();
-  for (std::uint32_t number = 1; taken == RowJoin::Taken::kMore; ++number) {
-    const base::Bytes key = part_key(row_key, number);
+  while (taken == RowJoin::Taken::kMore) {
+    const base::BytesView key = join.next_key();
     ETCDPP_ASSIGN(const auto part, find_row(*environment_, *reader_, key));
     if (!part) return lost_parts(environment_->path(), row_key);
     at = part->data();

@@ -67,9 +67,8 @@ RowJoin::Taken RowJoin::begin(base::BytesView key, base::BytesView stored, bool 
     return Taken::kWrong;
   }
   open_ = true;
-  next_part_ = 1;
   size_ = get_be32(head->data());
-  row_key_.assign(key);
+  next_key_ = part_key(key, 1);
   joined_.clear();
   joined_.reserve(std::min(size_, kMostReserved));
   joined_.append(head->substr(kRowSizeBytes));
@@ -77,13 +76,12 @@ RowJoin::Taken RowJoin::begin(base::BytesView key, base::BytesView stored, bool 
 }
 
 RowJoin::Taken RowJoin::go_on(base::BytesView key, base::BytesView stored, bool verify) {
-  const bool mine = key.size() == row_key_.size() + kPartSuffix && key.starts_with(row_key_) && key[row_key_.size()] == '\0' &&
-                    get_be32(key.data() + row_key_.size() + 1) == next_part_;
-  const auto piece = mine ? plain(key, stored, RowFormat::kPart, verify) : std::nullopt;
+  const auto piece = key == next_key_ ? plain(key, stored, RowFormat::kPart, verify) : std::nullopt;
   const bool fits = piece && !piece->empty() && piece->size() <= size_ - joined_.size();
   if (fits) {
     joined_.append(*piece);
-    ++next_part_;
+    char* const number = next_key_.data() + next_key_.size() - sizeof(std::uint32_t);
+    put_be32(number, get_be32(number) + 1);
     if (joined_.size() < size_) return Taken::kMore;
   }
   give_up();
@@ -92,7 +90,7 @@ RowJoin::Taken RowJoin::go_on(base::BytesView key, base::BytesView stored, bool 
 
 void RowJoin::give_up() {
   open_ = false;
-  key_ = row_key_;
+  key_ = row_of_part(next_key_);
   value_ = joined_;
 }
 

@@ -56,6 +56,8 @@ class RowJoin {
   Taken take(base::BytesView key, base::BytesView stored, bool verify = true);
   /// Whether a row is being joined.
   bool open() const { return open_; }
+  /// The key of the part that the open row needs next. It is valid until the next take().
+  base::BytesView next_key() const { return next_key_; }
   /// There are no more rows. An unfinished row is abandoned as with kWrong.
   void give_up();
 
@@ -70,9 +72,8 @@ class RowJoin {
   Taken go_on(base::BytesView key, base::BytesView stored, bool verify);
 
   bool open_ = false;
-  std::uint32_t next_part_ = 0;
   std::size_t size_ = 0;
-  base::Bytes row_key_;
+  base::Bytes next_key_;
   base::Bytes joined_;
   base::BytesView key_;
   base::BytesView value_;

@@ -143,6 +143,13 @@ class NodeSearch {
   __builtin_prefetch(page + page_size - at * node_size - 1);
 }
 
+// Prefetches a large row, up to the size of a page. The processor does not foresee the three streams of a checksum.
+[[gnu::always_inline]] inline void prefetch_large_row(const std::optional<base::BytesView>& stored) {
+  constexpr std::size_t kLine = 64, kLeast = 512, kMost = 4096;
+  if (!stored || stored->size() <= kLeast) return;
+  for (std::size_t at = 0; at < std::min(stored->size(), kMost); at += kLine) __builtin_prefetch(stored->data() + at);
+}
+
 // One search on its way from the root to a leaf.
 class Descent {
  public:
@@ -217,6 +224,7 @@ base::Result<std::optional<base::BytesView>> find_row(const Environment& environ
     ETCDPP_TRY(descent.step(environment, depth, root->depth));
     if (depth < root->depth) descent.prefetch(environment.map(), depth + 1 == root->depth);
   }
+  prefetch_large_row(descent.stored());
   return descent.stored();
 }
 
@@ -235,7 +243,10 @@ base::Result<> find_rows(const Environment& environment, Reader& reader, std::sp
       if (depth < root->depth)
         for (std::size_t i = 0; i < n; ++i) descents[i].prefetch(environment.map(), depth + 1 == root->depth);
     }
-    for (std::size_t i = 0; i < n; ++i) lookups[i].value = descents[i].stored();
+    for (std::size_t i = 0; i < n; ++i) {
+      lookups[i].value = descents[i].stored();
+      prefetch_large_row(lookups[i].value);
+    }
   }
   return {};
 }

@@ -1,6 +1,7 @@
 #include <etcdpp/mvcc/range_reader.h>
 
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <string>
 
@@ -24,6 +25,31 @@ constexpr std::size_t kFirstSlice = 4'000;
 void set_behind(base::Bytes& key, base::BytesView last) {
   key.assign(last);
   key.push_back('\0');
+}
+
+/// Gives each row its value. Those in the database are looked up together, so that their cache misses overlap.
+base::Result<> read_values(const RangeReader& reader, std::span<RangeRow> rows) {
+  std::array<std::optional<RowKeyBytes>, kKeysSideBySide> keys;
+  std::array<backend::RowLookup, kKeysSideBySide> lookups;
+  std::array<RangeRow*, kKeysSideBySide> row_of;
+  for (auto row = rows.begin(); row != rows.end();) {
+    std::size_t wanted = 0;
+    for (; row != rows.end() && wanted < lookups.size(); ++row) {
+      const RowKeyBytes& key = keys[wanted].emplace(row->state.modified, false);
+      if (const auto buffered = reader.view().buffers.find(key)) {
+        row->key_value = *buffered;
+        continue;
+      }
+      lookups[wanted] = {.row_key = key, .expected_size = row->state.row_bytes, .value = std::nullopt};
+      row_of[wanted++] = &*row;
+    }
+    if (wanted > 0) ETCDPP_TRY(reader.transaction().get_rows(std::span(lookups).first(wanted)));
+    for (std::size_t i = 0; i < wanted; ++i) {
+      // RangeReader::row() has the error for a row that is missing.
+      ETCDPP_ASSIGN(row_of[i]->key_value, lookups[i].value ? *lookups[i].value : reader.row(row_of[i]->state.modified));
+    }
+  }
+  return {};
 }
 
 }  // namespace
@@ -153,19 +179,18 @@ base::Result<> RangeCursor::next(const RangeReader& reader, std::size_t max_rows
   IndexCursor cursor(reader.view().index, rest(next_key_), before_);
   KeyState state;
   base::BytesView last;
+  const std::size_t first = rows.size();
   std::size_t bytes = 0;
   for (std::size_t n = 0; left_ > 0 && n < max_rows && bytes < max_bytes; ++n) {
     // The keys were counted at the start, and the pinned state does not change. Without this check, a caller might
     // never end.
     if (!cursor.next(state)) return missing(left_);
-    RangeRow& out = rows.emplace_back(RangeRow{state, {}});
-    if (!options_.keys_only) {
-      ETCDPP_ASSIGN(out.key_value, reader.row(state.modified, state.row_bytes));
-    }
+    rows.push_back({state, {}});
     bytes += options_.keys_only ? static_cast<std::size_t>(keys_only_framed_size(state)) : framed_size(state.row_bytes);
     --left_;
     last = state.key;
   }
+  if (!options_.keys_only) ETCDPP_TRY(read_values(reader, std::span(rows).subspan(first)));
   if (left_ == 0) {
     pin_.release();
   } else if (!last.empty()) {

@@ -144,6 +144,7 @@ CursorProducer::CursorProducer(const RowSource& source, net::GrpcCall& call, Ans
 
 base::Result<> CursorProducer::append_rows(const mvcc::RangeReader& reader, std::size_t bytes, std::string& out) {
   std::vector<mvcc::RangeRow> rows;
+  rows.reserve(mvcc::kKeysSideBySide);
   ETCDPP_TRY(cursor_.next(reader, kRowsPerSlice, bytes, rows));
   for (const mvcc::RangeRow& row : rows) append_row(row, out);
   if (cursor_.done() && at_end_ && !rows.empty()) at_end_(rows.back().state.key);
