@@ -1,5 +1,6 @@
 #include "append_stream.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -12,6 +13,8 @@ namespace {
 constexpr char kHeartbeatTag = 0;
 constexpr char kEntriesTag = 1;
 constexpr char kMessageTag = 2;
+/// The number of entries is only the peer's claim.
+constexpr std::uint64_t kMostReservedEntries = 256;
 
 void append_number(std::uint64_t number, base::Bytes& out) {
   char bytes[8];
@@ -85,6 +88,7 @@ base::Result<> AppendStreamDecoder::take(base::BytesView item, std::vector<raft:
       message_.to = local_;
       message_.term = message_.log_term = position_.term;
       message_.index = position_.index;
+      message_.entries.reserve(std::min(entries_left_, kMostReservedEntries));
       expects_ = entries_left_ == 0 ? Expects::kCommit : Expects::kEntrySize;
       return {};
     case Expects::kEntrySize:

@@ -99,7 +99,7 @@ Applied Applier::judge_and_apply(const InternalRaftRequest& request, std::uint64
 }
 
 Applied Applier::dispatch(const InternalRaftRequest& r, std::uint64_t entry_index, bool answered) {
-  if (r.has_put()) return {apply_put(state_, r.put()), false};
+  if (r.has_put()) return {apply_put(state_, r.put(), answered), false};
   if (r.has_txn()) return {apply_txn(state_, r.txn(), answered), false};
   if (r.has_delete_range()) return {apply_delete_range(state_, r.delete_range(), answered), false};
   if (r.has_range()) {

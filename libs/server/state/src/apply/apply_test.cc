@@ -98,6 +98,10 @@ TEST_CASE("apply: txn") {
   REQUIRE(unanswered.response);
   CHECK(dynamic_cast<const etcdserverpb::TxnResponse&>(**unanswered.response).responses_size() == 0);
   CHECK(m.changes().size() == 1);
+  const Applied put = m.apply_request("put { key: 'c' }", false);
+  REQUIRE(put.response);
+  CHECK(put.response->get() == nullptr);
+  CHECK(m.changes().size() == 1);
 }
 
 TEST_CASE("apply: compaction") {

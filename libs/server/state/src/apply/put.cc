@@ -43,9 +43,10 @@ base::Result<> put_in_txn(ApplyState& state, mvcc::WriteTxn& txn, const etcdserv
   return {};
 }
 
-base::Result<ResponseMessage> apply_put(ApplyState& state, const etcdserverpb::PutRequest& request) {
+base::Result<ResponseMessage> apply_put(ApplyState& state, const etcdserverpb::PutRequest& request, bool answered) {
   ETCDPP_TRY(check_put(state, request));
-  auto response = std::make_unique<etcdserverpb::PutResponse>();
+  // As in etcd, every member reads the previous row.
+  auto response = answered || request.prev_kv() ? std::make_unique<etcdserverpb::PutResponse>() : nullptr;
   mvcc::WriteTxn txn(state.store);
   const auto done = put_in_txn(state, txn, request, response.get());
   txn.end();

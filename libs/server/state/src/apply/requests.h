@@ -27,7 +27,7 @@ inline base::Result<> read_for_answer(ApplyState& state, base::Result<> read) {
 base::Result<> read_range(const base::Result<mvcc::RangeReader>& reader, const etcdserverpb::RangeRequest& request, etcdserverpb::RangeResponse& response);
 
 /// This is hop 11 of a Put.
-base::Result<ResponseMessage> apply_put(ApplyState& state, const etcdserverpb::PutRequest& request);
+base::Result<ResponseMessage> apply_put(ApplyState& state, const etcdserverpb::PutRequest& request, bool answered);
 /// If `answered` is false, nobody waits on this member, and nothing has to be read for an answer.
 base::Result<ResponseMessage> apply_delete_range(ApplyState& state, const etcdserverpb::DeleteRangeRequest& request, bool answered);
 base::Result<ResponseMessage> apply_range(ApplyState& state, const etcdserverpb::RangeRequest& request);

@@ -1,6 +1,10 @@
 #include <etcdpp/state/entry/entry_decoder.h>
 
+#include <array>
+#include <cstddef>
 #include <limits>
+
+#include <google/protobuf/arena.h>
 
 #include <etcdpp/proto/foreign_message.h>
 #include <etcdpp/state/entry/request_codec.h>
@@ -15,7 +19,8 @@ using etcdserverpb::InternalRaftRequest;
 
 namespace {
 
-constexpr std::size_t kArenaBytesKept = 1u << 18;
+/// The messages of a usual request fit into this much of the stack, which is in the processor's cache.
+constexpr std::size_t kFirstArenaBlock = 4096;
 
 base::Result<> decode_v2(const proto::V2Request& request, const EntryDecoder::Use& use) {
   if (request.kind == proto::V2Request::Kind::kWrite) return base::Error(Errc::kMalformedEntry, "it is a write of the v2 API");
@@ -28,15 +33,15 @@ base::Result<> decode_v2(const proto::V2Request& request, const EntryDecoder::Us
 
 base::Result<> EntryDecoder::decode(base::BytesView data, const Use& use) {
   if (const auto v2 = proto::find_v2_request(data)) return decode_v2(*v2, use);
-  auto& request = *InternalRaftRequest::default_instance().New(&arena_);
+  alignas(std::max_align_t) std::array<char, kFirstArenaBlock> block;
+  google::protobuf::Arena arena(block.data(), block.size());
+  auto& request = *InternalRaftRequest::default_instance().New(&arena);
   // The limits of the parser are stricter than etcd's. So data that it accepts is valid, and other data is checked in
   // detail.
   const bool usual = data.size() <= std::numeric_limits<int>::max() && request.ParseFromArray(data.data(), static_cast<int>(data.size()));
-  base::Result<> decoded;
-  if (usual) use(request);
-  else decoded = decode_unusual(data, use);
-  if (arena_.SpaceUsed() > kArenaBytesKept) arena_.Reset();
-  return decoded;
+  if (!usual) return decode_unusual(data, use);
+  use(request);
+  return {};
 }
 
 base::Result<> EntryDecoder::decode_unusual(base::BytesView data, const Use& use) {
