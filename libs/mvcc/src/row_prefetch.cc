@@ -10,7 +10,9 @@ namespace etcdpp::mvcc {
 
 namespace {
 
-/// A row that takes longer than this, plus a nanosecond for each byte, has probably come from the disk.
+/// Rows are faster to read together. But if they are not in memory after all, the thread waits for each of them.
+constexpr std::size_t kMaxRowsInGroup = 8;
+/// A group that takes longer than this, plus a nanosecond for each byte, has probably come from the disk.
 constexpr std::chrono::microseconds kMaxCachedReadTime{100};
 constexpr std::size_t kMaxPrefetchedRows = 128;
 /// A fast disk answers long before any timer, so a list first waits for it a few times. That is as long as a slice.
@@ -21,7 +23,7 @@ constexpr std::chrono::milliseconds kMaxPrefetchWait{100};
 
 }  // namespace
 
-bool RowPrefetch::request(const RangeReader& reader, const NextRows& next_rows) {
+void RowPrefetch::request(const RangeReader& reader, const NextRows& next_rows) {
   std::vector<RowKeyBytes> keys;
   keys.reserve(kMaxPrefetchedRows);
   while (keys.size() < kMaxPrefetchedRows) {
@@ -38,21 +40,18 @@ bool RowPrefetch::request(const RangeReader& reader, const NextRows& next_rows) 
     in_memory_ = reader.transaction().request_rows(views);
   }
   if (!has_missed_ || keys.empty()) in_memory_ = kAll;
-  if (in_memory_ > 0) {
-    waits_since_.reset();
-    return true;
-  }
+  if (in_memory_ > 0) return waits_since_.reset();
   const Clock::time_point now = Clock::now();
   if (!waits_since_) waits_since_ = now;
   if (now - *waits_since_ >= kMaxPrefetchWait) in_memory_ = 1;
-  return in_memory_ > 0;
 }
 
-void RowPrefetch::was_read(std::size_t row_bytes) {
-  const bool slow = Clock::now() - begun_ > kMaxCachedReadTime + std::chrono::nanoseconds(row_bytes);
+void RowPrefetch::was_read(std::size_t rows, std::size_t bytes) {
+  const bool slow = Clock::now() - begun_ > kMaxCachedReadTime + std::chrono::nanoseconds(bytes);
   // A file system with a cache of its own, such as ZFS, reports rows as missing that it delivers at once.
   if (std::exchange(waits_since_, std::nullopt) && !slow) useless_ = true;
-  in_memory_ = useless_ ? kAll : slow ? 0 : in_memory_ - 1;
+  in_memory_ = useless_ ? kAll : slow ? 0 : in_memory_ - rows;
+  group_ = std::min(2 * group_, kMaxRowsInGroup);
 }
 
 }  // namespace etcdpp::mvcc

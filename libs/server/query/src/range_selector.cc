@@ -224,10 +224,10 @@ base::Result<> RangeSelector::append_next_if_cached(const mvcc::RangeReader& rea
   const auto next_rows = [this] {
     return [this, left = rows_.size()]() mutable { return left > 0 ? std::optional(rows_[--left]) : std::nullopt; };
   };
-  if (!prefetch_.may_read(reader, next_rows)) return {};
+  if (prefetch_.may_read(reader, next_rows) == 0) return {};
   const std::size_t before = out.size();
   ETCDPP_TRY(append_next(reader, out));
-  prefetch_.was_read(out.size() - before);
+  prefetch_.was_read(1, out.size() - before);
   return {};
 }
 
