@@ -14,7 +14,6 @@ etcdpp_add_library(member
     src/tasks/promise_keeper.cc src/loops/backlog.cc
     src/ports/read_scheduler.cc src/ports/reader_pool.cc
     src/loops/admission.cc src/loops/admission_window.cc src/loops/write_queue.cc
-    src/snapshot/index_spill.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::proto etcdpp::wal etcdpp::bolt etcdpp::backend etcdpp::mvcc
     etcdpp::exchange etcdpp::lease etcdpp::query etcdpp::state etcdpp::datadir etcdpp::repair etcdpp::messages
   PRIVATE_DEPS fmt::fmt)
@@ -37,5 +36,4 @@ etcdpp_add_test(member_test
     src/loops/contradiction_test.cc
     src/ports/read_scheduler_test.cc
     src/loops/admission_test.cc src/loops/fair_queue_test.cc src/loops/write_queue_test.cc
-    src/snapshot/index_spill_test.cc
   DEPS etcdpp::member etcdpp_test_support)

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""A lagging member moves its key index to disk while a snapshot arrives, and frees it afterwards.
+"""A lagging member needs memory for two key indexes while a snapshot arrives, and frees the old one afterwards.
 
 usage: lagging_member_memory.py <etcdppctl> <etcdppd>
 
-Its peak memory depends on a race between the transfer and the disk, so this is only a long test.
+It writes 250 MB of keys, so this is only a long test.
 """
 
 import os
@@ -34,11 +34,6 @@ def has_key(member, number):
     return "kvs" in member.call("/v3/kv/range", {"key": encoded(key_of(number)), "serializable": True})
 
 
-def has_nameless_file(member):
-    with open(f"/proc/{member.process.pid}/maps") as maps:
-        return f"{os.path.realpath(member.directory)}/#" in maps.read()
-
-
 def main():
     with Members(CTL, SERVER, flags=FLAGS) as members:
         names = members.roles()
@@ -62,10 +57,10 @@ def main():
         wait_until("it catches up", lambda: metric(lagging, REVISION) == metric(members.all[names[0]], REVISION))
         check("it has taken a snapshot", INSTALLED in lagging.log(), lagging.log())
         check_equal("missing keys", [n for n in range(0, KEYS, KEYS // 50) if not has_key(lagging, n)], [])
-        wait_until("the old index is gone", lambda: not has_nameless_file(lagging))
         index = KEYS * (len(key_of(0)) + 70) / 2**20
         print(f"peak anonymous memory: {peak:.0f} MiB, for an index of about {index:.0f} MiB")
-        check_memory("it never held two indexes", peak < 1.25 * index + 130, peak, SERVER)
+        check_memory("it held at most two indexes", peak < 2.25 * index + 130, peak, SERVER)
+        wait_until("the old index is gone", lambda: memory_mb(lagging.process) < peak - 0.75 * index)
 
 
 main()

@@ -447,10 +447,6 @@ void Member::assemble_snapshot_installer() {
             options_.wake_core();
           },
       .dispose = [this](std::shared_ptr<void> large) { dispose(std::move(large)); },
-      .post_to_apply =
-          [this](std::move_only_function<void()> what) { apply_loop_->post([what = std::move(what)](ApplyLoop&) mutable { what(); }); },
-      .wake_apply = options_.wake_core,
-      .run_slowly = options_.run_slowly,
   });
 }
 

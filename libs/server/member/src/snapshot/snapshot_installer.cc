@@ -8,8 +8,6 @@
 #include <etcdpp/state/small_buckets.h>
 #include <etcdpp/wal/snapshot_file.h>
 
-#include "index_spill.h"
-
 namespace etcdpp::server {
 
 namespace {
@@ -48,35 +46,18 @@ base::Result<std::shared_ptr<ReceivedSnapshot>> SnapshotInstaller::begin(std::ui
     underway_ = false;
     return begun.error();
   }
-  const std::shared_ptr<IndexSpill> spill = spill_index(free);
-  const std::shared_ptr<ReceivedSnapshot> received(begun->release(), [this, present, free, spill](ReceivedSnapshot* over) {
+  const std::shared_ptr<ReceivedSnapshot> received(begun->release(), [this, present, free](ReceivedSnapshot* over) {
     if (over->lacked_room()) note_lack_of_room(free);
     {
       const std::lock_guard lock(mutex_);
       arriving_ = nullptr;
     }
     delete over;
-    if (spill) spill->end();
     underway_ = false;
   });
   const std::lock_guard lock(mutex_);
   arriving_ = received.get();
   return received;
-}
-
-std::shared_ptr<IndexSpill> SnapshotInstaller::spill_index(std::uint64_t free) {
-  // The snapshot has the first claim on the disk. Its size is not known, and one from etcd needs it twice.
-  if (!ports_.run_slowly || ports_.config.memory_mlock || stuck_at_ == ports_.member.applied) return nullptr;
-  const std::shared_ptr<AppliedState> state = ports_.present.get();
-  auto spill = std::make_shared<IndexSpill>(IndexSpill::Options{.index = state->store.index(),
-                                                                .directory = ports_.config.effective_data_dir(),
-                                                                .max_bytes = free - std::min(free, 2 * state->backend->sizes().allocated),
-                                                                .logger = ports_.logger,
-                                                                .post_to_apply = ports_.post_to_apply,
-                                                                .wake_apply = ports_.wake_apply,
-                                                                .run_slowly = ports_.run_slowly});
-  spill->start();
-  return spill;
 }
 
 std::uint64_t SnapshotInstaller::free_space() const { return ports_.env.free_space(ports_.config.effective_data_dir()).value_or(0); }

@@ -18,8 +18,6 @@
 
 namespace etcdpp::server {
 
-class IndexSpill;
-
 /// Puts the state that the leader has sent in the place of this member's own, while the member runs. This happens when the
 /// leader's log does not reach back to the end of ours.
 ///
@@ -63,10 +61,6 @@ class SnapshotInstaller final : public SnapshotStorage {
     std::function<void(std::shared_ptr<AppliedState> next)> install;
     /// Destroys something large in a thread that may be slow.
     std::function<void(std::shared_ptr<void> large)> dispose;
-    /// For IndexSpill. Without run_slowly, the key index stays in memory.
-    std::function<void(std::move_only_function<void()> what)> post_to_apply;
-    std::function<void()> wake_apply;
-    std::function<void(std::move_only_function<void()> what)> run_slowly;
   };
   explicit SnapshotInstaller(Ports ports) : ports_(std::move(ports)) {}
 
@@ -93,8 +87,6 @@ class SnapshotInstaller final : public SnapshotStorage {
   base::Result<> prepare(const std::shared_ptr<ReceivedSnapshot>& received);
   void offer(raft::Message message, int tries, Done done);
   void dismiss();
-  /// Returns null if the key index stays in memory.
-  std::shared_ptr<IndexSpill> spill_index(std::uint64_t free);
   std::uint64_t free_space() const;
   bool is_hopeless();
   void note_lack_of_room(std::uint64_t free);
