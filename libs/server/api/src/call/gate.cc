@@ -16,8 +16,8 @@ namespace {
 
 /// The request of a call that waits in the Gate.
 struct WaitingRequest {
-  std::shared_ptr<ByteBudget> budget;
-  ByteBudget::Share memory;
+  std::shared_ptr<MemoryBudget> budget;
+  MemoryBudget::Share memory;
   std::string bytes;
 };
 

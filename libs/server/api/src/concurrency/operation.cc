@@ -147,9 +147,9 @@ void Operation::end() {
 
 void OperationRegistry::start(const std::shared_ptr<Operation>& operation, std::size_t request_bytes) {
   if (operation->call_->done()) return;
-  ByteBudget::Share share = budget_.take(kBytesPerOperation + kCopiesOfRequest * request_bytes);
+  MemoryBudget::Share share = budget_.take(kBytesPerOperation + kCopiesOfRequest * request_bytes);
   if (!share) return operation->refuse(Errc::kTooManyRequests);
-  operation->share_ = std::make_shared<ByteBudget::Share>(std::move(share));
+  operation->share_ = std::make_shared<MemoryBudget::Share>(std::move(share));
   add(operation);
   operation->call_->set_on_cancelled(operation->while_alive([&cancelled = *operation](net::CancelReason) {
     const net::CallRef released = std::move(cancelled.call_);

@@ -13,9 +13,9 @@
 #include <etcdpp/net/io_thread.h>
 #include <etcdpp/state/member_state.h>
 
-#include <etcdpp/api/call/byte_budget.h>
 #include <etcdpp/api/call/caller.h>
 #include <etcdpp/api/call/local_client.h>
+#include <etcdpp/member/ports/memory_budget.h>
 
 namespace etcdpp::server {
 
@@ -91,7 +91,7 @@ class Operation : public std::enable_shared_from_this<Operation>, private net::T
   net::IoThread& thread_;
   Origin origin_;
   net::CallRef call_;
-  std::shared_ptr<ByteBudget::Share> share_;
+  std::shared_ptr<MemoryBudget::Share> share_;
   etcdserverpb::TxnRequest request_;
   Done<etcdserverpb::TxnResponse> then_;
   OnLateResponse on_late_;
@@ -129,7 +129,7 @@ class OperationRegistry {
   const MemberState& member_;
   const base::Duration request_timeout_;
   std::unordered_map<const net::Executor*, net::IoThread*> threads_;
-  ByteBudget budget_{kBytes};
+  MemoryBudget budget_{kBytes};
   std::mutex mutex_;
   std::unordered_map<const Operation*, std::shared_ptr<Operation>> running_ ETCDPP_GUARDED_BY(mutex_);
 };

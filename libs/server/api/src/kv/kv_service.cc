@@ -159,7 +159,8 @@ std::optional<MemoryBudget::Share> KvService::memory_for(const etcdserverpb::Txn
   if (message_bytes < kLongRequest) return MemoryBudget::Share();
   const mvcc::ViewRef view = shared_.storage.views().current();
   if (ReadAllowance(view->index, view->revision).covers(request)) return MemoryBudget::Share();
-  return shared_.requests.try_acquire(message_bytes * kDecodedPerByte);
+  MemoryBudget::Share share = shared_.requests.try_acquire(message_bytes * kDecodedPerByte);
+  return share ? std::optional(std::move(share)) : std::nullopt;
 }
 
 template <typename Request>

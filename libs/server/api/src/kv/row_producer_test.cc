@@ -75,7 +75,7 @@ struct LongList {
   std::optional<mvcc::Store> store;
   std::uint64_t index = 0;
   Failure failure{base::null_logger(), {}};
-  ByteBudget budget;
+  MemoryBudget budget;
   SteppedCall call{clock};
   std::size_t length = 0;
   std::size_t taken = 0;

@@ -57,13 +57,13 @@ class KeepAliveStream final : public net::GrpcStream {
   struct Begun {
     lease::LeaseId id;
     std::int64_t revision;  // as in etcd, the header has the revision before the renewal
-    ByteBudget::Share memory;
+    MemoryBudget::Share memory;
     Caller caller;
     std::optional<base::Result<std::int64_t>> ttl{};
   };
   struct Shared {
     net::GrpcCall* call = nullptr;       // null when the stream has ended
-    std::shared_ptr<ByteBudget> budget;  // renewals on their way may outlive the service
+    std::shared_ptr<MemoryBudget> budget;  // renewals on their way may outlive the service
     std::list<Begun> begun;
     std::deque<lease::LeaseId> waiting;  // empty if `begun` is
     bool paused = false;
@@ -72,7 +72,7 @@ class KeepAliveStream final : public net::GrpcStream {
 
   static void begin_waiting(LeaseService& service, const std::shared_ptr<Shared>& shared) {
     for (; !shared->waiting.empty(); shared->waiting.pop_front()) {
-      ByteBudget::Share memory;
+      MemoryBudget::Share memory;
       if (!shared->begun.empty()) {
         if (service.cluster_.state().is_leader() || shared->begun.size() == kMaxBegunRenewals) return;
         memory = shared->budget->take(kBegunRenewalBytes);

@@ -249,7 +249,7 @@ class WatchStream final : public net::GrpcStream, private mvcc::WatchSink {
   WatchService::ThreadStreams& thread_;
   mvcc::WatchHub::Stream* stream_;
   std::size_t unsent_ = 0;           // as the thread's streams know it
-  ByteBudget::Share long_response_;  // for a response above the share of the stream, until the client has taken it
+  MemoryBudget::Share long_response_;  // for a response above the share of the stream, until the client has taken it
   bool failed_ = false;
   std::string header_;
   std::int64_t header_revision_ = 0;

@@ -78,4 +78,19 @@ TEST_CASE("selection budget: what a share shrinks by is there for others") {
   CHECK(others == 2);
 }
 
+TEST_CASE("memory budget: a user that does not wait gets only what is left") {
+  MemoryBudget budget(100);
+  CHECK_FALSE(budget.take(101));
+  {
+    const MemoryBudget::Share first = budget.take(60);
+    CHECK_FALSE(budget.take(41));
+    CHECK_FALSE(budget.try_acquire(500));
+    const MemoryBudget::Share rest = budget.take_up_to(500);
+    CHECK((first && rest && budget.left() == 0));
+    CHECK_FALSE(budget.take_up_to(1));
+  }
+  CHECK(budget.try_acquire(500));
+  CHECK(budget.left() == 100);
+}
+
 }  // namespace etcdpp::server

@@ -7,7 +7,6 @@
 #include <string_view>
 #include <utility>
 
-#include <etcdpp/api/call/byte_budget.h>
 #include <etcdpp/api/call/call_witness.h>
 #include <etcdpp/api/call/caller.h>
 #include <etcdpp/api/call/detour.h>
@@ -18,6 +17,7 @@
 #include <etcdpp/auth/state.h>
 #include <etcdpp/member/ports/basics.h>
 #include <etcdpp/member/ports/cluster.h>
+#include <etcdpp/member/ports/memory_budget.h>
 #include <etcdpp/member/ports/storage.h>
 #include <etcdpp/mvcc/range_reader.h>
 #include <etcdpp/net/grpc_server.h>
@@ -146,7 +146,7 @@ class Gate {
   std::deque<Route> routes_;
   Detour detour_;
   /// Waiting calls may outlive the Gate.
-  const std::shared_ptr<ByteBudget> waiting_bytes_ = std::make_shared<ByteBudget>(32u << 20);
+  const std::shared_ptr<MemoryBudget> waiting_bytes_ = std::make_shared<MemoryBudget>(32u << 20);
 };
 
 }  // namespace etcdpp::server

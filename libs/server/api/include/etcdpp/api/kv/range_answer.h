@@ -36,7 +36,7 @@ struct RangeShared {
   /// request is refused before anything is written.
   MemoryBudget requests{32u << 20};
   /// RowSource::read_ahead.
-  ByteBudget rows_read_ahead{16u << 20};
+  MemoryBudget rows_read_ahead{16u << 20};
   /// The I/O threads. Long answers need their timers.
   std::unordered_map<const net::Executor*, net::IoThread*> threads{};
 

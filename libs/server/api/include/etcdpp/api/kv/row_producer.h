@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
-#include <etcdpp/api/call/byte_budget.h>
 #include <etcdpp/base/clock.h>
+#include <etcdpp/member/ports/memory_budget.h>
 #include <etcdpp/mvcc/pins.h>
 #include <etcdpp/mvcc/range_reader.h>
 #include <etcdpp/net/grpc_call.h>
@@ -19,7 +19,7 @@ struct RowSource {
   const mvcc::Views& views;
   /// The memory for rows that are read before their clients take them, so that a compaction does not have to wait for
   /// these clients.
-  ByteBudget& read_ahead;
+  MemoryBudget& read_ahead;
   Failure& failure;
 };
 
@@ -110,7 +110,7 @@ class RowProducer : public net::MessageProducer {
   std::size_t taken_ = 0;
   std::string tail_;
   bool ended_ = false;
-  ByteBudget::Share ahead_;
+  MemoryBudget::Share ahead_;
   const std::shared_ptr<RowProducer*> self_;  // null after the end, for tasks that others have posted
   std::optional<mvcc::PinNotice> notice_;
   Alarm alarm_{*this};

@@ -3,9 +3,9 @@
 #include <memory>
 #include <optional>
 
-#include <etcdpp/api/call/byte_budget.h>
 #include <etcdpp/api/call/service.h>
 #include <etcdpp/api/lease/lease_lists.h>
+#include <etcdpp/member/ports/memory_budget.h>
 
 namespace etcdpp::server {
 
@@ -43,7 +43,7 @@ class LeaseService : public Service {
   const Lessors lessors_;
   LeaseLists lists_;
   /// For the renewals that streams begin while their first one is not answered yet.
-  const std::shared_ptr<ByteBudget> further_renewals_ = std::make_shared<ByteBudget>(16u << 20);
+  const std::shared_ptr<MemoryBudget> further_renewals_ = std::make_shared<MemoryBudget>(16u << 20);
 };
 
 }  // namespace etcdpp::server

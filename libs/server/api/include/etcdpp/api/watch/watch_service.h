@@ -3,10 +3,10 @@
 #include <memory>
 #include <unordered_map>
 
-#include <etcdpp/api/call/byte_budget.h>
 #include <etcdpp/api/call/service.h>
 #include <etcdpp/api/watch/history_loop.h>
 #include <etcdpp/api/watch/hub_host.h>
+#include <etcdpp/member/ports/memory_budget.h>
 #include <etcdpp/net/io_thread.h>
 
 namespace etcdpp::server {
@@ -38,7 +38,7 @@ class WatchService : public Service {
 
   const Storage storage_;
   std::uint64_t seed_;
-  ByteBudget long_responses_{kLongResponseBytes};
+  MemoryBudget long_responses_{kLongResponseBytes};
   HistoryLoop history_loop_;
   std::unordered_map<const net::Executor*, std::unique_ptr<ThreadStreams>> threads_;
 };

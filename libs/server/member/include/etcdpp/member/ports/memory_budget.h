@@ -1,10 +1,11 @@
 #pragma once
 
+#include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <deque>
 #include <functional>
 #include <mutex>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -12,15 +13,15 @@
 
 namespace etcdpp::server {
 
-/// The memory that long answers share. A request above the limit waits in order of arrival, or is refused. A request
-/// that is larger than the whole budget gets it alone.
+/// Memory with a limit that several users share. A user that can work without it calls take(). Any other one calls
+/// acquire(), and waits in order of arrival; if it needs more than the whole budget, it gets the budget alone.
 ///
 /// A sorted list is held until its client has taken it. A client could block the others by not reading. So the holder
 /// of a share checks from time to time whether others are waiting (wanted()), and then gives up a list that hardly
 /// moves, because it can be made again.
 ///
 /// Threads: any. A grant runs in the thread that returned the memory, or at once in the caller's thread. Limit: each
-/// waiter is an open RPC, so the queue is bounded by the limit of RPCs.
+/// waiter is an open RPC, so the queue is bounded by the limit of RPCs. The budget must outlive its shares.
 class MemoryBudget {
  public:
   explicit MemoryBudget(std::size_t bytes) : bytes_(bytes) {}
@@ -38,6 +39,7 @@ class MemoryBudget {
     ~Share() {
       if (budget_) budget_->give_back(bytes_);
     }
+    explicit operator bool() const { return budget_ != nullptr; }
 
     /// Returns everything except `bytes`.
     void shrink(std::size_t bytes) {
@@ -58,13 +60,13 @@ class MemoryBudget {
     return !waiting_.empty();
   }
 
-  /// Returns a share if there is one at once. It never waits.
-  std::optional<Share> try_acquire(std::size_t bytes) {
-    std::lock_guard lock(mutex_);
-    if (!waiting_.empty() || !fits(bytes)) return std::nullopt;
-    taken_ += bytes;
-    return Share(this, bytes);
-  }
+  std::size_t left() const { return bytes_ - std::min(bytes_, taken_.load(std::memory_order_relaxed)); }
+  /// The share is empty if there is not enough left. It never waits.
+  Share take(std::size_t bytes) { return take_between(bytes, bytes); }
+  /// The same for what exists already and cannot be smaller: it takes what is left, if that is anything.
+  Share take_up_to(std::size_t bytes) { return take_between(1, bytes); }
+  /// The share that acquire() would grant at once, or an empty one.
+  Share try_acquire(std::size_t bytes) { return take(std::min(bytes, bytes_)); }
   void acquire(std::size_t bytes, Granted granted) {
     {
       std::lock_guard lock(mutex_);
@@ -83,6 +85,13 @@ class MemoryBudget {
     Granted granted;
   };
 
+  Share take_between(std::size_t min_bytes, std::size_t max_bytes) {
+    std::lock_guard lock(mutex_);
+    if (!waiting_.empty() || left() < min_bytes) return {};
+    const std::size_t bytes = std::min(max_bytes, left());
+    taken_ += bytes;
+    return {this, bytes};
+  }
   bool fits(std::size_t bytes) const ETCDPP_WITH_LOCK(mutex_) { return taken_ == 0 || taken_ + bytes <= bytes_; }
   void give_back(std::size_t bytes) {
     std::vector<Waiting> ready;
@@ -100,7 +109,7 @@ class MemoryBudget {
 
   const std::size_t bytes_;
   mutable std::mutex mutex_;
-  std::size_t taken_ ETCDPP_GUARDED_BY(mutex_) = 0;
+  std::atomic<std::size_t> taken_{0};  // it changes only under the mutex
   std::deque<Waiting> waiting_ ETCDPP_GUARDED_BY(mutex_);
 };
 
