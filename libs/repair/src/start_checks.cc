@@ -128,10 +128,13 @@ base::Result<> StartChecks::check_rebuild(std::optional<raft::Index> applied) co
   ETCDPP_ASSIGN(const wal::Start start, find_wal_start(applied.value_or(0)));
   if (applied && !start.replays) return {};
   ETCDPP_ASSIGN(const wal::ReadResult read, wal::read_all(env_, paths_.wal_dir(), start.marker));
-  const auto probe = std::ranges::find_if(read.entries, [applied](const raft::Entry& entry) {
-    return entry.index > applied.value_or(0) && proto::is_v2_probe(entry);
-  });
-  if (probe == read.entries.end()) return {};
+  return check_rebuild(applied.value_or(0), read.entries);
+}
+
+base::Result<> StartChecks::check_rebuild(raft::Index applied, const std::vector<raft::Entry>& entries) const {
+  const auto probe = std::ranges::find_if(
+      entries, [applied](const raft::Entry& entry) { return entry.index > applied && proto::is_v2_probe(entry); });
+  if (probe == entries.end()) return {};
   return base::Error(
       Errc::kFilesMismatch,
       fmt::format(
@@ -165,8 +168,7 @@ base::Result<> StartChecks::dry_run(const std::optional<EtcdDatabase>& etcd) con
   ETCDPP_ASSIGN(const wal::ReadResult read, wal::read_as_open(env_, paths_.wal_dir(), start.marker, database.index));
   ETCDPP_TRY(check_hard_state(promises, read.hard_state));
   if (etcd || start.replays) ETCDPP_TRY(check_history(database, read.entries));
-  if (!etcd && (!own.exists || !promises.floor))
-    ETCDPP_TRY(check_rebuild(own.exists ? std::optional(own.index) : std::nullopt));
+  if (!etcd && (!own.exists || (start.replays && !promises.floor))) ETCDPP_TRY(check_rebuild(own.index, read.entries));
   const auto v2_write = std::ranges::find_if(read.entries, [&database](const raft::Entry& entry) {
     if (entry.index <= database.index || entry.type != raft::EntryType::kNormal) return false;
     const auto request = proto::find_v2_request(entry.data.view());

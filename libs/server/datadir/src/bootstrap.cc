@@ -237,7 +237,6 @@ base::Result<Bootstrapped> restart(const BootstrapOptions& o, bool restored) {
   const AppliedState& applied = *boot.applied;
   const std::uint64_t consistent_index = applied.opened_index();
   ETCDPP_ASSIGN(wal::Start found, start_checks(o).find_wal_start(consistent_index));
-  if (found.replays && !promises.floor) ETCDPP_TRY(start_checks(o).check_rebuild(consistent_index));
   wal::SnapshotMarker& start = found.marker;
   wal::OpenOptions open;
   open.consistent_index = consistent_index;
@@ -249,6 +248,7 @@ base::Result<Bootstrapped> restart(const BootstrapOptions& o, bool restored) {
   ETCDPP_TRY(check_segment(o, promises));
   ETCDPP_ASSIGN(wal::Wal::Opened opened, wal::Wal::open(o.env, wal_dir, start, open, o.wal));
   boot.log = std::move(opened.wal);
+  if (found.replays && !promises.floor) ETCDPP_TRY(start_checks(o).check_rebuild(consistent_index, opened.read.entries));
   if (opened.read.restarted_from) start = *opened.read.restarted_from;
   ETCDPP_TRY(check_hard_state(o, promises, restored, *boot.log, opened.read.hard_state));
   if (start.index == 0 && consistent_index == 0 && opened.read.hard_state.empty() && !promises.floor) return begin_again(o, metadata, promises, std::move(boot));

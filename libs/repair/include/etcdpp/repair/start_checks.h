@@ -56,6 +56,8 @@ class StartChecks {
   /// Fails if the database must be rebuilt from the WAL, and might then have other revisions than it had
   /// (proto::is_v2_probe). `applied` is the index of the database, or empty if there is none.
   base::Result<> check_rebuild(std::optional<raft::Index> applied) const;
+  /// The same for a caller that has read the WAL, and knows that the `entries` after `applied` will be replayed.
+  base::Result<> check_rebuild(raft::Index applied, const std::vector<raft::Entry>& entries) const;
 
   /// Runs all checks after check_known_loss(), and returns the first error. It does not verify the database's rows.
   base::Result<> dry_run(const std::optional<EtcdDatabase>& etcd) const;
