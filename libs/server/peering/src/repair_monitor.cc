@@ -127,9 +127,10 @@ void RepairMonitor::watch_database() {
 }
 
 void RepairMonitor::examine_database() {
-  if (verify_suspect_database()) return withdraw(Kind::kDatabase);
   CorruptKeys keys = find_corrupt_keys(ports_.member.views(), *ports_.member.storage().database(),
                                        [this] { return threads_.sleep({}); });
+  // An unreadable row proves the corruption, so the whole file is read from the disk only if there is none.
+  if (keys.count == 0 && verify_suspect_database()) return withdraw(Kind::kDatabase);
   const std::lock_guard lock(mutex_);
   corrupt_keys_ = std::move(keys);
 }
