@@ -12,8 +12,6 @@ namespace etcdpp::raft {
 namespace {
 /// After so many election timeouts without a leader, a node that is held back may be the only one that can be elected.
 constexpr int kTimeoutsHeldBack = 5;
-/// A slow vote lengthens the election by at most so many election timeouts, because a disk may also hang only once.
-constexpr int kMaxExtraTimeouts = 6;
 
 MessageType response_to(MessageType request) {
   return request == MessageType::kVote ? MessageType::kVoteResp : MessageType::kPreVoteResp;
@@ -27,7 +25,7 @@ void Raft::draw_election_ticks() {
 void Raft::tick_election() {
   // The election timeout begins when the vote is on disk. The other voters may need as long, so that time is added.
   if (vote_waits_for_disk_ && lead_ == kNone) {
-    if (election_elapsed_ / kMaxExtraTimeouts > -election_ticks_) --election_elapsed_;
+    if (election_elapsed_ / kMaxTimeoutsForVote > -election_ticks_) --election_elapsed_;
     return;
   }
   ++election_elapsed_;

@@ -20,6 +20,9 @@ enum class ReadOnlyOption {
   kLeaseBased,
 };
 
+/// A slow vote lengthens the election by at most so many election timeouts, because a disk may also hang only once.
+inline constexpr int kMaxTimeoutsForVote = 6;
+
 /// The parameters of one raft node. The defaults are etcd's where etcd sets them.
 ///
 /// Ownership: the caller keeps storage and logger alive for as long as the node. The node has no clock, and no

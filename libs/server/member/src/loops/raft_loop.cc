@@ -28,9 +28,9 @@ std::string way_to_replace(const ApplyLoop& apply, const MemberState& member) {
 }
 
 /// Without a leader, the WAL writes only terms and votes. While it does, an election goes on, and the other voters may need as long
-/// again. A disk that takes six election timeouts hangs.
+/// again, up to the limit at which raft takes the disk to hang.
 void expect_leader_after_vote(MemberState& member, base::Instant now, base::Duration writing, base::Duration election_timeout) {
-  if (writing == base::Duration::zero() || writing > 6 * election_timeout) return;
+  if (writing == base::Duration::zero() || writing > raft::kMaxTimeoutsForVote * election_timeout) return;
   member.succession_until = std::max<std::int64_t>(member.succession_until, (now + writing).time_since_epoch().count());
 }
 
