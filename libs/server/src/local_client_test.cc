@@ -250,7 +250,7 @@ TEST_CASE("local client: a full database refuses puts and leases, and raises the
   CHECK(serving.get("k").value().count() == 1);
 }
 
-TEST_CASE("local client: a lease gets an id, is kept alive, and takes its keys along") {
+TEST_CASE("local client: a lease gets an id, and takes keys") {
   ServingMember serving;
   pb::LeaseGrantRequest grant;
   grant.set_ttl(60);
@@ -258,16 +258,7 @@ TEST_CASE("local client: a lease gets an id, is kept alive, and takes its keys a
   REQUIRE(granted);
   CHECK(granted->id() != 0);
   REQUIRE(serving.put("k", "v", granted->id()));
-
-  pb::LeaseKeepAliveRequest renewal;
-  renewal.set_id(granted->id());
-  CHECK(serving.ask(&LocalClient::keep_lease_alive, renewal).value().ttl() == 60);
-  pb::LeaseRevokeRequest revoke;
-  revoke.set_id(granted->id());
-  REQUIRE(serving.ask(&LocalClient::revoke_lease, revoke));
-  CHECK(serving.get("k").value().count() == 0);
-  CHECK(serving.ask(&LocalClient::keep_lease_alive, renewal).value().ttl() == 0);
-  check_refused(serving.ask(&LocalClient::revoke_lease, revoke), lease::Errc::kNotFound);
+  CHECK(serving.get("k").value().kvs(0).lease() == granted->id());
 }
 
 TEST_CASE("local client: a watch gets past and new events until it is given up") {

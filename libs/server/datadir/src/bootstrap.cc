@@ -76,8 +76,6 @@ base::Result<> read_flags(const BootstrapOptions& o, Bootstrapped& boot) {
   }
   ETCDPP_ASSIGN(const config::InitialCluster cluster, o.config.members());
   ETCDPP_ASSIGN(const config::BootstrapIdentity identity, config::bootstrap_identity(cluster, o.config.initial_cluster_token));
-  if (identity.members.size() != 1 && !o.has_peers)
-    return base::Error(Errc::kNotSupportedYet, fmt::format("a cluster of {} members (--initial-cluster)", identity.members.size()));
   boot.cluster_id = identity.cluster_id;
   for (const config::BootstrapMember& member : identity.members) {
     if (member.name == o.config.name) boot.member_id = member.id;
@@ -262,8 +260,6 @@ base::Result<Bootstrapped> restart(const BootstrapOptions& o, bool restored) {
     ETCDPP_TRY(check_owner(o, applied.membership, boot.member_id));
     ETCDPP_TRY(may_start(std::ssize(applied.membership.conf_state().learners), o.config.max_learners));
   }
-  if (applied.membership.members().size() > 1 && !o.has_peers)
-    return base::Error(Errc::kNotSupportedYet, "the data directory belongs to a cluster with several members");
 
   if (o.config.force_new_cluster)
     ETCDPP_TRY(remove_other_members(applied.membership, consistent_index, boot.member_id, *boot.log, opened.read, o.logger, o.config.effective_data_dir()));

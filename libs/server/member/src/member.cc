@@ -89,7 +89,6 @@ base::Result<Bootstrapped> Member::bootstrap() {
   boot_options.wal.logger = &options.logger;
   boot_options.wal.clock = &options.clock;
   boot_options.threads = options.threads;
-  boot_options.has_peers = options.peers != nullptr;
   boot_options.joining = options.joining;
   boot_options.wal.on_sync = [&m = *metrics_](base::Duration took) { m.wal_sync.observe(took); };
   boot_options.wal.on_write = [&m = *metrics_](std::size_t bytes, base::Duration took) {

@@ -87,16 +87,6 @@ void LocalClient::grant_lease(const Origin& origin, const etcdserverpb::LeaseGra
   ask(origin, "/etcdserverpb.Lease/LeaseGrant", request, home, std::move(done));
 }
 
-void LocalClient::revoke_lease(const Origin& origin, const etcdserverpb::LeaseRevokeRequest& request, net::Executor& home,
-                               Done<etcdserverpb::LeaseRevokeResponse> done) const {
-  ask(origin, "/etcdserverpb.Lease/LeaseRevoke", request, home, std::move(done));
-}
-
-void LocalClient::keep_lease_alive(const Origin& origin, const etcdserverpb::LeaseKeepAliveRequest& request, net::Executor& home,
-                                   Done<etcdserverpb::LeaseKeepAliveResponse> done) const {
-  ask(origin, "/etcdserverpb.Lease/LeaseKeepAlive", request, home, std::move(done));
-}
-
 LocalWatch LocalClient::watch(const Origin& origin, const etcdserverpb::WatchCreateRequest& request, net::Executor& home, OnWatchResponse on_response) const {
   const net::GrpcMethod* const found = server_.find("/etcdserverpb.Watch/Watch");
   ETCDPP_ASSERT(found != nullptr, "a service that the local client uses is not registered");

@@ -52,8 +52,6 @@ struct BootstrapOptions {
   wal::Options wal{};
   /// Whether a second thread may be used while reading.
   bool threads = false;
-  /// Whether the member can talk to others. Otherwise, clusters of several members are refused.
-  bool has_peers = false;
   /// Set for a member that was added to a running cluster. It starts with an empty log, and gets everything from the
   /// leader.
   std::optional<Joining> joining{};

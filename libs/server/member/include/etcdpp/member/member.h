@@ -63,7 +63,7 @@ class Member final {
     base::Env& env;
     const base::Clock& clock;
     base::Logger& logger;
-    /// Null if the cluster can have only this member. Other clusters are then refused.
+    /// Tests of a single member leave it null.
     Peers* peers = nullptr;
     /// Set if the data directory is new, and the member was added to a running cluster.
     std::optional<Joining> joining{};

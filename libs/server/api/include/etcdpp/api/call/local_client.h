@@ -55,10 +55,6 @@ class LocalClient {
   void txn(const Origin& origin, const etcdserverpb::TxnRequest& request, net::Executor& home, Done<etcdserverpb::TxnResponse> done) const;
 
   void grant_lease(const Origin& origin, const etcdserverpb::LeaseGrantRequest& request, net::Executor& home, Done<etcdserverpb::LeaseGrantResponse> done) const;
-  void revoke_lease(const Origin& origin, const etcdserverpb::LeaseRevokeRequest& request, net::Executor& home, Done<etcdserverpb::LeaseRevokeResponse> done) const;
-  /// Renews the lease once. The TTL is 0 if there is no such lease.
-  void keep_lease_alive(const Origin& origin, const etcdserverpb::LeaseKeepAliveRequest& request, net::Executor& home,
-                        Done<etcdserverpb::LeaseKeepAliveResponse> done) const;
 
   /// `on_response` gets every response. The first one says that the watch exists. An error is the last one.
   using OnWatchResponse = std::move_only_function<void(base::Result<etcdserverpb::WatchResponse>)>;
