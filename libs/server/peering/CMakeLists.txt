@@ -18,5 +18,6 @@ etcdpp_add_library(peering
 etcdpp_add_test(peering_test
   SOURCES
     src/corruption_checks_test.cc src/origin_guard_test.cc src/state_comparison_test.cc src/state_watch_test.cc
+    src/message_filters_test.cc
     src/repair_rules_test.cc src/shadow/comparison_test.cc src/shadow/message_filter_test.cc src/key_dispute_test.cc
   DEPS etcdpp::peering)

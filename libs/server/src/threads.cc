@@ -15,14 +15,13 @@ void name_thread(const char* name) { pthread_setname_np(pthread_self(), name); }
 
 }  // namespace
 
-Threads::Threads(Member& member, net::IoThreads& io, net::IoThreads& core_io, WatchService& watch, ReaderPool& readers, Diagnostics& diagnostics,
-                 Archiver* archiver, std::function<void()> renew_certificates)
+Threads::Threads(Member& member, net::IoThreads& io, net::IoThreads& core_io, Services& services, ReaderPool& readers, Archiver* archiver,
+                 std::function<void()> renew_certificates)
     : member_(member),
       io_(io),
       core_io_(core_io),
-      watch_(watch),
+      services_(services),
       readers_(readers),
-      diagnostics_(diagnostics),
       archiver_(archiver),
       renew_certificates_(std::move(renew_certificates)),
       core_(member, io, core_io[0], [this](base::Instant now) { do_chores(now); }),
@@ -40,7 +39,7 @@ void Threads::start() {
     member_.preallocator().probe(member_.clock());
     const auto keep_room = [this] { return member_.space_reclaimer().step(archiver_ ? archiver_->unarchived_segments() : 0); };
     while (!member_.deletion_detector().check() && member_.preallocator().wait_for(prealloc_stop_.get_token(), keep_room())) {
-      root_requests_.check();
+      services_.root_reset().check();
     }
   });
   threads_.emplace_back([this] {
@@ -50,8 +49,9 @@ void Threads::start() {
   });
   threads_.emplace_back([this] {
     name_thread("watch");
-    while (!watch_.history_loop().stopped())
-      if (!watch_.history_loop().step()) watch_.history_loop().wait();
+    HistoryLoop& history = services_.watch().history_loop();
+    while (!history.stopped())
+      if (!history.step()) history.wait();
   });
   threads_.emplace_back([this] {
     name_thread("reader");
@@ -71,7 +71,7 @@ void Threads::do_chores(base::Instant now) {
   }
   if (now >= next_sample_) {
     next_sample_ = now + kDiagnosticsInterval;
-    diagnostics_.sample(now);
+    services_.diagnostics().sample(now);
   }
   if (archiver_ && now >= next_moment_) {
     next_moment_ = now + kMomentInterval;
@@ -101,7 +101,7 @@ void Threads::stop() {
   if (archiver_) archiver_->stop();
   member_.stop();
   prealloc_stop_.request_stop();
-  watch_.history_loop().stop();
+  services_.watch().history_loop().stop();
   readers_.stop();
   io_.stop();
   member_.committer().stop();

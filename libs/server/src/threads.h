@@ -6,16 +6,10 @@
 #include <thread>
 #include <vector>
 
-#include <etcdpp/api/watch/watch_service.h>
-#include <etcdpp/member/member.h>
-#include <etcdpp/member/ports/reader_pool.h>
-#include <etcdpp/net/io_thread.h>
-
 #include "archive/archiver.h"
 #include "core.h"
-#include "diagnostics/diagnostics.h"
 #include "free_memory.h"
-#include "root_reset/root_request_watch.h"
+#include "services.h"
 
 namespace etcdpp::server {
 
@@ -24,8 +18,8 @@ class Threads {
  public:
   /// `core_io` has one loop, with Core::kSpareThreads. `archiver` is null without --wal-archive. The thread `reader` runs
   /// `renew_certificates` twice a minute.
-  Threads(Member& member, net::IoThreads& io, net::IoThreads& core_io, WatchService& watch, ReaderPool& readers, Diagnostics& diagnostics,
-          Archiver* archiver, std::function<void()> renew_certificates);
+  Threads(Member& member, net::IoThreads& io, net::IoThreads& core_io, Services& services, ReaderPool& readers, Archiver* archiver,
+          std::function<void()> renew_certificates);
   ~Threads();
 
   void start();
@@ -33,7 +27,6 @@ class Threads {
   void stop();
 
   Core& core() { return core_; }
-  RootRequestWatch& root_requests() { return root_requests_; }
 
  private:
   /// Runs after each tick.
@@ -45,15 +38,13 @@ class Threads {
   Member& member_;
   net::IoThreads& io_;
   net::IoThreads& core_io_;
-  WatchService& watch_;
+  Services& services_;
   ReaderPool& readers_;
-  Diagnostics& diagnostics_;
   Archiver* const archiver_;
   const std::function<void()> renew_certificates_;
   Core core_;
   std::atomic<bool> stopping_{false};
   std::stop_source prealloc_stop_;
-  RootRequestWatch root_requests_{member_.config().effective_data_dir()};
   std::vector<std::thread> threads_;
 
   // Only do_chores() uses these.

@@ -4,18 +4,20 @@
 
 namespace etcdpp::server {
 
-std::vector<Port> ports_of(const std::vector<config::Url>& urls, const std::shared_ptr<net::Tls>& tls,
-                           bool check_address) {
-  std::vector<Port> ports;
+base::Result<Listeners> bind_ports(const std::vector<config::Url>& urls, net::IoThreads& threads,
+                                   net::Protocols protocols, const net::Limits& limits, base::Logger& logger,
+                                   net::ListenerSecurity security) {
+  Listeners listeners;
   for (const config::Url& url : urls) {
-    const bool has_both = std::ranges::any_of(urls, [&url](const config::Url& other) {
+    security.plain_too = std::ranges::any_of(urls, [&url](const config::Url& other) {
       return other.tls() != url.tls() && other.unix_socket() == url.unix_socket() && other.host == url.host &&
              other.path == url.path;
     });
-    if (has_both && !url.tls()) continue;
-    ports.push_back({url.text(), {.tls = tls, .plain_too = has_both, .check_address = check_address}});
+    if (security.plain_too && !url.tls()) continue;
+    ETCDPP_ASSIGN(auto listener, net::Listener::open(url.text(), threads, protocols, limits, logger, security));
+    listeners.push_back(std::move(listener));
   }
-  return ports;
+  return listeners;
 }
 
 }  // namespace etcdpp::server

@@ -53,9 +53,7 @@ base::Result<> outcome_of(const PeerAnswer& answer) {
 }  // namespace
 
 Connections MemberChanges::connections() const {
-  return {.self = cluster_.state().member_id, .now = basics_.clock.now(), .active_since = [this](raft::NodeId id) {
-            return network_ ? network_->active_since(id) : std::optional(base::Instant{});
-          }};
+  return {.self = cluster_.state().member_id, .now = basics_.clock.now(), .active_since = [this](raft::NodeId id) { return network_.active_since(id); }};
 }
 
 std::int64_t MemberChanges::max_learners() const {
@@ -161,13 +159,13 @@ void MemberChanges::promote_until(base::Instant deadline, raft::NodeId id, std::
 void MemberChanges::promote_once(raft::NodeId id, std::string token, net::Executor& home, Done<void> done) const {
   const raft::NodeId leader = cluster_.state().leader;
   if (leader == cluster_.state().member_id) return promote(id, home, std::move(done));
-  if (leader == raft::kNone || !network_) return done(base::Error(Errc::kNoLeader));
+  if (leader == raft::kNone) return done(base::Error(Errc::kNoLeader));
   net::OutgoingRequest request;
   request.method = "POST";
   request.target = "/members/promote/" + std::to_string(id);
   if (!token.empty()) request.headers.emplace_back("Authorization", std::move(token));
   request.once = true;  // a second promotion would be refused
-  network_->ask(leader, std::move(request), basics_.config.request_timeout(), [this, &home, done = std::move(done)](base::Result<PeerAnswer> answer) mutable {
+  network_.ask(leader, std::move(request), basics_.config.request_timeout(), [this, &home, done = std::move(done)](base::Result<PeerAnswer> answer) mutable {
     home.post([this, &home, done = std::move(done), outcome = answer ? outcome_of(*answer) : base::Result<>(base::Error(Errc::kTimeout))]() mutable {
       if (!outcome) return done(std::move(outcome));
       // The client gets this member's list, which must show the promotion. If the wait fails, the promotion has happened all the same.

@@ -52,22 +52,20 @@ void OriginGuard::ask(raft::NodeId id, std::function<void()> if_empty) {
   });
 }
 
-void OriginGuard::hold_back_campaign(std::vector<raft::Message>& messages) {
-  if (!in_doubt()) return;
-  std::erase_if(messages, [this](const raft::Message& message) {
-    if (message.type != raft::MessageType::kPreVote && message.type != raft::MessageType::kVote) return false;
-    if (!met_data_) ask(message.to, [this, message] { ports_.send(message); });
-    return true;
-  });
+bool OriginGuard::admits_outgoing(const raft::Message& message) {
+  const bool campaigns = message.type == raft::MessageType::kPreVote || message.type == raft::MessageType::kVote;
+  if (!campaigns || !in_doubt()) return true;
+  if (!met_data_) ask(message.to, [this, message] { ports_.send(message); });
+  return false;
 }
 
-raft::Message OriginGuard::admit(raft::Message message) {
-  if (!in_doubt()) return message;
+bool OriginGuard::admits_incoming(raft::Message& message) {
+  if (!in_doubt()) return true;
   const bool appends = message.type == raft::MessageType::kApp;
   // A heartbeat commits only what this member has acknowledged, so the doubt had ended before a restart.
   const bool acknowledged = message.type == raft::MessageType::kHeartbeat && message.commit != 0;
   if (acknowledged || (appends && message.index == 0)) settled_ = true;
-  if (!appends || settled_) return message;
+  if (!appends || settled_) return true;
   // A rejection promises nothing, so it need not wait for the disk.
   ports_.send({.type = raft::MessageType::kAppResp,
                .to = message.from,
@@ -75,13 +73,14 @@ raft::Message OriginGuard::admit(raft::Message message) {
                .term = message.term,
                .index = message.index,
                .reject = true});
-  return {.type = raft::MessageType::kHeartbeat, .to = message.to, .from = message.from, .term = message.term};
+  message = {.type = raft::MessageType::kHeartbeat, .to = message.to, .from = message.from, .term = message.term};
+  return true;
 }
 
-base::Result<> OriginGuard::admit_snapshot(raft::NodeId from, raft::Index index) {
-  if (!in_doubt() || index > first_entries_) return {};
+base::Result<> OriginGuard::admit_snapshot(raft::Message& message) {
+  if (!in_doubt() || message.snapshot->metadata.index > first_entries_) return {};
   // With a tiny --snapshot-count, an empty leader has dropped its first entries too.
-  ask(from, [this] { settled_ = true; });
+  ask(message.from, [this] { settled_ = true; });
   return base::Error(
       Errc::kCannotJoin,
       "the leader was restored from a snapshot, and this member has begun empty. It gets the data when a "

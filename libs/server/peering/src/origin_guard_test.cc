@@ -1,6 +1,7 @@
 #include <etcdpp/peering/origin_guard.h>
 
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -29,14 +30,23 @@ struct GuardedMember {
   /// The members that get the requests for votes.
   std::vector<raft::NodeId> campaign() {
     std::vector<raft::Message> messages{{.type = kPreVote, .to = 2}, {.type = kVote, .to = 3}};
-    guard.hold_back_campaign(messages);
+    std::erase_if(messages, [this](const raft::Message& message) { return !guard.admits_outgoing(message); });
     std::vector<raft::NodeId> asked;
     for (const raft::Message& message : std::exchange(sent, {})) asked.push_back(message.to);
     for (const raft::Message& message : messages) asked.push_back(message.to);
     return asked;
   }
+  raft::MessageType admit(raft::Message message) {
+    REQUIRE(guard.admits_incoming(message));
+    return message.type;
+  }
+  bool admit_snapshot(raft::NodeId from, raft::Index index) {
+    const raft::Snapshot snapshot{.metadata = {.index = index}};
+    raft::Message message{.type = kSnap, .from = from, .snapshot = std::make_shared<const raft::Snapshot>(snapshot)};
+    return guard.admit_snapshot(message).has_value();
+  }
   bool takes_entries() {
-    return guard.admit({.type = kApp, .to = 1, .from = 2, .term = 2, .log_term = 1, .index = 3}).type == kApp;
+    return admit({.type = kApp, .to = 1, .from = 2, .term = 2, .log_term = 1, .index = 3}) == kApp;
   }
 
   std::map<raft::NodeId, Other> others;
@@ -81,19 +91,19 @@ TEST_CASE_FIXTURE(GuardedMember, "origin guard: after a member with data, nobody
 }
 
 TEST_CASE_FIXTURE(GuardedMember, "origin guard: a leader hears of an empty log until the doubt ends") {
-  CHECK(guard.admit({.type = kHeartbeat, .to = 1, .from = 2, .term = 2}).type == kHeartbeat);
+  CHECK(admit({.type = kHeartbeat, .to = 1, .from = 2, .term = 2}) == kHeartbeat);
   CHECK_FALSE(takes_entries());
   REQUIRE(sent.size() == 1);
   CHECK((sent[0].type == kAppResp && sent[0].reject && sent[0].index == 3 && sent[0].reject_hint == 0));
   CHECK((sent[0].to == 2 && sent[0].from == 1 && sent[0].term == 2));
   SUBCASE("it sends the first entries") {
-    CHECK(guard.admit({.type = kApp, .index = 0}).type == kApp);
+    CHECK(admit({.type = kApp, .index = 0}) == kApp);
   }
   SUBCASE("it has had an acknowledgement") {
-    guard.admit({.type = kHeartbeat, .commit = 3});
+    admit({.type = kHeartbeat, .commit = 3});
   }
   SUBCASE("its database is installed") {
-    CHECK(guard.admit_snapshot(2, 4));
+    CHECK(admit_snapshot(2, 4));
     applied = 4;
   }
   CHECK(takes_entries());
@@ -101,13 +111,13 @@ TEST_CASE_FIXTURE(GuardedMember, "origin guard: a leader hears of an empty log u
 
 TEST_CASE_FIXTURE(GuardedMember, "origin guard: a restored database that ends with the first entries is refused") {
   others[2] = {.version = "3.7.0"};
-  CHECK_FALSE(guard.admit_snapshot(2, 3));
-  CHECK_FALSE(guard.admit_snapshot(2, 3));
+  CHECK_FALSE(admit_snapshot(2, 3));
+  CHECK_FALSE(admit_snapshot(2, 3));
 }
 
 TEST_CASE_FIXTURE(GuardedMember, "origin guard: an empty leader without its first entries is followed") {
   others[2] = {};
-  CHECK_FALSE(guard.admit_snapshot(2, 3));
+  CHECK_FALSE(admit_snapshot(2, 3));
   CHECK(takes_entries());
 }
 

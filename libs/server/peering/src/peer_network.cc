@@ -12,7 +12,6 @@
 #include <etcdpp/net/clean_path.h>
 #include <etcdpp/peering/disk_space_report.h>
 #include <etcdpp/peering/repair_rules.h>
-#include <etcdpp/raft/errc.h>
 #include <etcdpp/state/errc.h>
 #include <etcdpp/transport/errc.h>
 
@@ -84,10 +83,8 @@ base::Result<> PeerNetwork::bind() {
   net::Limits limits = transport::Transport::listener_limits();
   limits.write_timeout = std::max(limits.write_timeout, config_.raft_write_timeout);
   limits.reuse_port = config_.socket_reuse_port;
-  for (const Port& port : ports_of(config_.listen_peer_urls, tls_, !config_.peer_tls.skip_client_san_verification)) {
-    ETCDPP_ASSIGN(auto listener, net::Listener::open(port.url, io_, {nullptr, &http_}, limits, logger_, port.security));
-    listeners_.push_back(std::move(listener));
-  }
+  const net::ListenerSecurity security{.tls = tls_, .check_address = !config_.peer_tls.skip_client_san_verification};
+  ETCDPP_ASSIGN(listeners_, bind_ports(config_.listen_peer_urls, io_, {nullptr, &http_}, limits, logger_, security));
   return {};
 }
 
@@ -104,9 +101,7 @@ void PeerNetwork::start(Member& member, const KeyHasher& hasher, Events events) 
                                                    .read_timeout = std::max(transport::Transport::Options{}.read_timeout, config_.raft_read_timeout),
                                                    .source_address = config::peer_source_address(config_)},
                      io_[0], static_cast<transport::LocalMember&>(*this));
-  guard_origin();
   transfers_.emplace(member.basics(), member.storage(), *transport_, [this](raft::NodeId to, const base::Error& error) { snapshot_unreadable(to, error); });
-  alarm_.emplace(io_[0]);
   state_watch_.emplace(member, *this, io_[0], events_.on_diverged);
   corruption_checks_.emplace(member, *this, io_[0], hasher);
   transport_->serve(http_);
@@ -121,49 +116,6 @@ void PeerNetwork::start(Member& member, const KeyHasher& hasher, Events events) 
     listener->start();
     logger_.info("serving peer traffic", {{"address", listener->address()}});
   }
-}
-
-void PeerNetwork::guard_origin() {
-  // The first entries have term 1, and the first leader a later one.
-  const auto [term, index] = member_->raft_loop().raft().last_entry();
-  const bool empty = term == 1 && member_->views().revision() <= 1 && member_->facts()->membership.cluster_version().empty();
-  origin_guard_.emplace(empty ? index : 0, OriginGuard::Ports{
-      .cluster_id = member_->state().cluster_id,
-      .applied = member_->state().applied,
-      .logger = logger_,
-      .ask = [this](raft::NodeId id, net::OutgoingRequest request, Done<PeerAnswer> done) { ask(id, std::move(request), config_.request_timeout(), std::move(done)); },
-      .send = [this](raft::Message message) { transport_->send({std::move(message)}); },
-      .on_restored_peer = [this] { events_.on_restored_peer(); }});
-}
-
-void PeerNetwork::guard_against_rollback(Member& member, bool existed) {
-  std::optional<RollbackGuard::Start> start;
-  // A refill and a truncation lose entries on purpose.
-  if (config_.self_repair == "replace" && !member.state().refilling && !config_.force_truncate_wal) {
-    const raft::RawNode& raft = member.raft_loop().raft();
-    const auto [term, index] = raft.last_entry();
-    start = {.term = std::max(raft.term(), term), .last_index = index, .founded_now = !existed && index != 0};
-  }
-  rollback_guard_.emplace(start, http_, RollbackGuard::Ports{
-      .member = member.state(),
-      .ask_others =
-          [this](const net::OutgoingRequest& request, std::move_only_function<void(PeerAnswers)> then) {
-            // The member may not have applied the entries that add the others yet.
-            std::vector<raft::NodeId> others;
-            {
-              const std::lock_guard lock(mutex_);
-              for (const auto& [id, urls] : urls_) others.push_back(id);
-            }
-            ask_all(others, request, config_.election_timeout, std::move(then));
-          },
-      .release =
-          [this](raft::Message message) {
-            if (receive(std::move(message))) end_of_batch();
-          },
-      .on_rollback =
-          [&member](const std::string& evidence) {
-            member.failure().report("the data directory of this member was emptied, or is an old copy", base::Error(raft::Errc::kLostEntries, evidence));
-          }});
 }
 
 void PeerNetwork::stop() {
@@ -208,7 +160,7 @@ void PeerNetwork::report_disk_space(DiskSpace room) {
   if (transport_) ask_others(disk_space_report(member_->state().member_id, room), kRoomPatience, [](const PeerAnswers&) {});
 }
 void PeerNetwork::wake_at(base::Instant when) {
-  if (alarm_) alarm_->set(when);
+  if (transport_) io_[0].post([this, when] { io_[0].arm(*this, when); });
 }
 std::vector<transport::PeerNumbers> PeerNetwork::numbers() const { return transport_ ? transport_->numbers() : std::vector<transport::PeerNumbers>(); }
 
@@ -250,10 +202,18 @@ void PeerNetwork::ask_others(const net::OutgoingRequest& request, base::Duration
   });
 }
 
+void PeerNetwork::ask_known(const net::OutgoingRequest& request, base::Duration patience, std::move_only_function<void(PeerAnswers)> then) {
+  std::vector<raft::NodeId> known;
+  {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [id, urls] : urls_) known.push_back(id);
+  }
+  ask_all(known, request, patience, std::move(then));
+}
+
 void PeerNetwork::send(std::vector<raft::Message> messages) {
   if (!transport_) return;
-  if (admits_) std::erase_if(messages, [this](const raft::Message& message) { return !admits_(message); });
-  origin_guard_->hold_back_campaign(messages);
+  std::erase_if(messages, [this](const raft::Message& message) { return !filters_.admits_outgoing(message); });
   const auto ordinary = std::ranges::stable_partition(messages, [](const raft::Message& message) { return message.type != raft::MessageType::kSnap; });
   for (raft::Message& message : ordinary) send_snapshot(std::move(message));
   messages.erase(ordinary.begin(), messages.end());
@@ -331,9 +291,7 @@ void PeerNetwork::versions(std::vector<raft::NodeId> members, Done<MemberVersion
 
 base::Result<> PeerNetwork::receive(raft::Message message) {
   if (message.term > member_->state().term + kLargestTermJump) return base::Error(transport::Errc::kMalformed);
-  if (admits_ && !admits_(message)) return {};
-  if (rollback_guard_ && !rollback_guard_->admit(message)) return {};
-  if (!member_->receive(origin_guard_->admit(std::move(message)))) return base::Error(transport::Errc::kOverloaded);
+  if (filters_.admits_incoming(message) && !member_->receive(std::move(message))) return base::Error(transport::Errc::kOverloaded);
   return {};
 }
 
@@ -342,15 +300,12 @@ void PeerNetwork::peer_unreachable(raft::NodeId id) { member_->raft_loop().peer_
 void PeerNetwork::process_ended(raft::NodeId id) { member_->raft_loop().process_ended(id); }
 void PeerNetwork::proposal_not_sent(const raft::Message& message) { member_->raft_loop().proposal_not_sent(message); }
 void PeerNetwork::removed_from_cluster() {
-  if (rollback_guard_ && rollback_guard_->take_removal_as_rollback()) return;
-  if (events_.on_removed) events_.on_removed();
+  if (filters_.admits_removal() && events_.on_removed) events_.on_removed();
 }
 void PeerNetwork::snapshot_sent(raft::NodeId to, raft::Index index, bool taken) { member_->snapshot_sent(to, taken, index); }
 
 base::Result<std::unique_ptr<transport::IncomingSnapshot>> PeerNetwork::begin_snapshot(raft::Message message, transport::DatabaseForm form) {
-  if (admits_ && !admits_(message)) return base::Error(transport::Errc::kOverloaded);
-  if (rollback_guard_ && !rollback_guard_->is_open()) return base::Error(transport::Errc::kOverloaded);
-  ETCDPP_TRY(origin_guard_->admit_snapshot(message.from, message.snapshot->metadata.index));
+  ETCDPP_TRY(filters_.admit_snapshot(message));
   if (member_->deletion_detector().detected()) return base::Error(Errc::kFilesDeleted);
   if (member_->wal_loop().room() == DiskSpace::kNone) return base::Error(Errc::kDiskFull);
   ETCDPP_ASSIGN(auto received, member_->snapshot_installer().begin(member_->state().cluster_id, message.snapshot->metadata, form));

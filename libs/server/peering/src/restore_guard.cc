@@ -33,20 +33,19 @@ base::Result<> RestoreGuard::start() {
   });
 }
 
-void RestoreGuard::stop() {
-  thread_.join();
-}
-
 bool RestoreGuard::is_over() const {
   return ports_.member.state().applied > restored_index_;
 }
 
-bool RestoreGuard::admits(const raft::Message& message) {
+bool RestoreGuard::trusts(raft::NodeId peer) {
   if (is_over()) return true;
-  const bool incoming = message.to == ports_.member.state().member_id;
-  if (incoming && message.type == raft::MessageType::kHeartbeat) leader_ = message.from;
   const std::lock_guard lock(mutex_);
-  return trusted_.contains(incoming ? message.from : message.to);
+  return trusted_.contains(peer);
+}
+
+bool RestoreGuard::admits_incoming(raft::Message& message) {
+  if (message.type == raft::MessageType::kHeartbeat && !is_over()) leader_ = message.from;
+  return trusts(message.from);
 }
 
 base::Result<> RestoreGuard::run() {

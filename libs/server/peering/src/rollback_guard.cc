@@ -33,9 +33,9 @@ RollbackGuard::RollbackGuard(std::optional<Start> start, net::HttpServer& server
   });
 }
 
-bool RollbackGuard::admit(raft::Message& message) {
+bool RollbackGuard::admits_incoming(raft::Message& message) {
   remember(message);
-  if (is_open()) return true;
+  if (!start_) return true;
   if (held_.size() < kMaxHeld) held_.push_back(std::move(message));
   if (held_.size() > 1) return false;
   net::OutgoingRequest question;
@@ -44,11 +44,11 @@ bool RollbackGuard::admit(raft::Message& message) {
   return false;
 }
 
-bool RollbackGuard::take_removal_as_rollback() {
+bool RollbackGuard::admits_removal() {
   // A founder stays in term 1 until the first election, also if it restarts.
-  if (is_open() || !(start_->founded_now || start_->term == 1)) return false;
+  if (!start_ || !(start_->founded_now || start_->term == 1)) return true;
   ports_.on_rollback("the cluster has removed the id that --initial-cluster gives this member");
-  return true;
+  return false;
 }
 
 // Only these messages prove that something is on their sender's disk.

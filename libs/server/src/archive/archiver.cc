@@ -4,6 +4,7 @@
 #include <exception>
 #include <utility>
 
+#include <etcdpp/archive/names.h>
 #include <etcdpp/base/random.h>
 #include <etcdpp/base/storage_fault.h>
 #include <etcdpp/config/duration.h>
@@ -99,7 +100,7 @@ Archiver::Archiver(Member& member, Timelines& timelines, const Shadow* shadow, b
           .store = *target_.for_maintenance,
           .export_database =
               [this](std::uint64_t min_index) {
-                return exports_.take(min_index, [this] { return sleep(kArchivePollInterval); });
+                return exports_.take(min_index, [this] { return threads_.sleep(kArchivePollInterval); });
               },
           .pace = [this](std::size_t) { return pace(); },
           .retention = config::parse_days(member.config().wal_archive_retention).value_or(base::Duration{}),
@@ -143,16 +144,10 @@ void Archiver::stop() {
     if (std::exchange(stopping_, true)) return;
   }
   *target_.deadline = writer_.clock.now() + kTimeForLastWrites;
-  changed_.notify_all();
   tick_.notify_all();
   threads_.join();
   if (const auto now = applied_now()) shipper_.note(*now);
   static_cast<void>(save_times());
-}
-
-bool Archiver::sleep(base::Duration time) {
-  std::unique_lock lock(mutex_);
-  return !changed_.wait_for(lock, time, [this]() ETCDPP_WITH_LOCK(mutex_) { return stopping_; });
 }
 
 bool Archiver::repeat(const std::function<base::Result<base::Duration>()>& step) {
@@ -165,17 +160,17 @@ bool Archiver::repeat(const std::function<base::Result<base::Duration>()>& step)
       if (std::exchange(pause, {}) != base::Duration{})
         writer_.logger.info("archiving has resumed", {{"archive", member_.config().wal_archive}});
       next_warning = {};
-      if (!sleep(*next - (writer_.clock.now() - began))) return true;
+      if (!threads_.sleep(*next - (writer_.clock.now() - began))) return true;
       continue;
     }
-    if (!sleep({})) return false;
+    if (!threads_.sleep({})) return false;
     if (began >= next_warning) {
       next_warning = began + kArchiveWarningInterval;
       log_archive_failure(member_.basics(), next.error());
     }
     ++failures_;
     pause = std::clamp(2 * pause, kArchiveIdleInterval, kMaxArchiveBackoff);
-    if (!sleep(pause)) return false;
+    if (!threads_.sleep(pause)) return false;
   }
 }
 
@@ -290,19 +285,18 @@ bool Archiver::is_catching_up() const {
 base::Result<archive::Applied> Archiver::caught_up(std::uint64_t wanted) {
   for (bool confirmed = false;;) {
     if (const auto now = applied_now(); now && (confirmed || now->index >= wanted)) return *now;
-    const auto answer = std::make_shared<std::atomic<std::optional<bool>>>();
-    member_.cluster().read_indexer().request([answer](const base::Result<>& read) { *answer = read.has_value(); },
-                                             member_.tasks(), writer_.clock.now() + member_.config().request_timeout());
-    member_.wake_core();
-    do {
-      if (!sleep(kArchivePollInterval)) return base::Error(Errc::kStopped);
-    } while (!answer->load());
-    confirmed = *answer->load();
+    const base::Result<> read = threads_.await<void>([this](Done<void> done) {
+      member_.read_indexer().request(std::move(done), member_.tasks(),
+                                     writer_.clock.now() + member_.config().request_timeout());
+      member_.wake_core();
+    });
+    if (!threads_.sleep(kArchivePollInterval)) return base::Error(Errc::kStopped);
+    confirmed = read.has_value();
   }
 }
 
 base::Result<> Archiver::pace() {
-  if (log_.is_slow(member_.storage().present_sync())) sleep(kArchivePollInterval);
+  if (log_.is_slow(member_.storage().present_sync())) threads_.sleep(kArchivePollInterval);
   if (writer_.clock.now() >= target_.deadline->load()) return base::Error(Errc::kStopped);
   return exports_.check_growth();
 }
@@ -344,6 +338,10 @@ void Archiver::collect(Families& families) const {
                    static_cast<double>(maintenance.cleanup_failures));
   families.gauge("etcdpp_archive_encryption_info", "The label is a fingerprint of the archive's recipients, or none.",
                  1, {{"recipients", archive::key_text(writer_.key())}});
+  const auto timeline = timelines_.known();
+  families.gauge("etcdpp_archive_timeline_info",
+                 "Always 1. The label is the timeline that this member archives to, or empty until it has one.", 1,
+                 {{"timeline", timeline ? archive::id_of(*timeline) : std::string()}});
 }
 
 }  // namespace etcdpp::server

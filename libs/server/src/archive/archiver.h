@@ -80,8 +80,6 @@ class Archiver {
   /// A diverged member archives nothing, because its revisions may be wrong. A shadow is the only source of its
   /// archive, so it keeps uploading its WAL, whose entries are the leader's.
   bool is_suspended() const { return member_.state().diverged && !(shadow_ != nullptr && shadow_->difference()); }
-  /// Returns false after stop().
-  bool sleep(base::Duration time);
 
   /// The applied state. It is empty during startup, and briefly when the term changes.
   std::optional<archive::Applied> applied_now() const;
@@ -108,7 +106,6 @@ class Archiver {
   std::atomic<std::uint64_t> store_began_at_;
 
   std::mutex mutex_;
-  std::condition_variable changed_;
   std::condition_variable tick_;
   bool ticked_ ETCDPP_GUARDED_BY(mutex_) = false;
   bool stopping_ ETCDPP_GUARDED_BY(mutex_) = false;

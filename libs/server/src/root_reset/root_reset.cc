@@ -1,10 +1,5 @@
 #include "root_reset.h"
 
-#include <pthread.h>
-
-#include <chrono>
-#include <future>
-#include <memory>
 #include <string>
 
 #include <fmt/format.h>
@@ -17,54 +12,38 @@
 
 namespace etcdpp::server {
 
-namespace {
-
-constexpr auto kBetweenLooksForStop = std::chrono::milliseconds(20);
-
-/// Gives `ask` a callback for a Result, lets the loops work, and waits until they have called it.
-template <typename Ask>
-base::Result<> await_cluster(const Cluster& cluster, const std::stop_token& stop, const Ask& ask) {
-  const auto outcome = std::make_shared<std::promise<base::Result<>>>();
-  std::future<base::Result<>> known = outcome->get_future();
-  ask([outcome](const auto& result) { outcome->set_value(result ? base::Result<>() : result.error()); });
-  cluster.wake_core();
-  while (known.wait_for(kBetweenLooksForStop) != std::future_status::ready)
-    if (stop.stop_requested()) return base::Error(Errc::kStopped);
-  return known.get();
-}
-
-}  // namespace
-
 RootReset::RootReset(const Basics& basics, const Cluster& cluster, const Storage& storage, base::Executor& home,
-                     audit::Log* audit_log, unsigned bcrypt_cost, RootRequestWatch& watch)
+                     audit::Log* audit_log, unsigned bcrypt_cost)
     : basics_(basics),
       cluster_(cluster),
       storage_(storage),
       home_(home),
       audit_log_(audit_log),
       bcrypt_cost_(bcrypt_cost),
-      watch_(watch),
-      thread_([this](const std::stop_token& stop) { run(stop); }) {}
-
-void RootReset::run(const std::stop_token& stop) {
-  ::pthread_setname_np(::pthread_self(), "reset-root");
-  const auto& requests = watch_.requests();
-  if (!requests)
-    return basics_.logger.warn("`etcdppctl auth reset-root` cannot reach this member",
-                               {{"error", requests.error().message()}});
-  while (watch_.wait(stop)) {
-    const auto request = requests->take();
-    if (!request) {
-      basics_.logger.warn(
-          "ignored and removed a request for a new password of root",
-          {{"path", root_request_path(basics_.config.effective_data_dir())}, {"reason", request.error().context}});
-    } else if (*request) {
-      (*request)->answer(serve((*request)->hash, stop));
-    }
-  }
+      requests_(RootRequests::open(basics.config.effective_data_dir())) {
+  if (!requests_)
+    basics_.logger.warn("`etcdppctl auth reset-root` cannot reach this member",
+                        {{"error", requests_.error().message()}});
 }
 
-RootAnswer RootReset::serve(std::string_view hash, const std::stop_token& stop) {
+void RootReset::check() {
+  if (!requests_ || !requests_->pending() || busy_.exchange(true)) return;
+  if (!thread_.start([this] { take_request(); })) busy_ = false;
+}
+
+void RootReset::take_request() {
+  const auto request = requests_->take();
+  if (!request) {
+    basics_.logger.warn(
+        "ignored and removed a request for a new password of root",
+        {{"path", root_request_path(basics_.config.effective_data_dir())}, {"reason", request.error().context}});
+  } else if (*request) {
+    (*request)->answer(serve((*request)->hash));
+  }
+  busy_ = false;
+}
+
+RootAnswer RootReset::serve(std::string_view hash) {
   using enum RootAnswer::Kind;
   if (!hash.starts_with(fmt::format("$2a${:02}$", bcrypt_cost_))) return {kOtherCost, std::to_string(bcrypt_cost_)};
   if (cluster_.state().diverged) return {kRefused, "its data differ from those of the others; use another member"};
@@ -72,8 +51,9 @@ RootAnswer RootReset::serve(std::string_view hash, const std::stop_token& stop) 
     return {kRefused, "member " + base::hex(*old) + " runs a release without users and roles; upgrade it first"};
 
   // The plan must be made for the users of now, and this member may lag.
-  const base::Result<> current = await_cluster(cluster_, stop, [&](auto done) {
+  const base::Result<> current = thread_.await<void>([&](auto done) {
     cluster_.read_indexer().request(std::move(done), home_, basics_.clock.now() + basics_.config.request_timeout());
+    cluster_.wake_core();
   });
   if (!current) return {kNotNow, status_of(current.error()).message};
   const std::uint64_t revision = cluster_.state().auth_revision;
@@ -82,10 +62,11 @@ RootAnswer RootReset::serve(std::string_view hash, const std::stop_token& stop) 
 
   const auth::Identity sender{plan->sender, plan->sender.empty() ? 0 : revision};
   for (const RootPlan::Step& step : plan->steps) {
-    const base::Result<> applied = await_cluster(cluster_, stop, [&](auto done) {
+    const auto applied = thread_.await<ResponseMessage>([&](auto done) {
       cluster_.proposer().propose(sender, step.field, step.request, std::move(done), home_);
+      cluster_.wake_core();
     });
-    note(*plan, step, applied);
+    note(*plan, step, applied ? base::Result<>() : applied.error());
     if (applied) continue;
     const net::Status status = status_of(applied.error());
     // Somebody else may have changed the users since the plan was made.

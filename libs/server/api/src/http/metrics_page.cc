@@ -67,10 +67,10 @@ std::string MetricsPage::text() const {
   collect_leases(families);
   grpc_.collect(families, basics_.config.metrics == "extensive");
   versions_.collect(families);
-  if (network_) collect_peers(cluster_.state().member_id, network_->numbers(), basics_.clock.now(), families);
+  collect_peers(cluster_.state().member_id, network_.numbers(), basics_.clock.now(), families);
   tls_.collect(basics_.config, own_peer_urls(cluster_), families);
   collect_guards(families);
-  collect_repairs(cluster_.state(), network_ ? network_->most_received_bytes() : 0, families);
+  collect_repairs(cluster_.state(), network_.most_received_bytes(), families);
   collect_process(families);
   for (const auto& collect : others_) collect(families);
   for (const std::string_view name : kZeroCounters) families.counter(name, "Always 0 in this server.", 0);

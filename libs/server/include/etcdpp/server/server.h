@@ -47,10 +47,9 @@ class Server {
     /// Called when another member or an entry of the log says that this member was removed from the cluster. Stop it, and do not
     /// start it again.
     std::function<void()> on_removed = {};
-    /// The transport to the other members, for tests with several members in one process. If it is null, the server uses sockets
-    /// (--listen-peer-urls).
+    /// It must be null, because the server always uses sockets (--listen-peer-urls). It remains for older programs.
     Peers* peers = nullptr;
-    /// Called before the threads start, so that the owner of `peers` can connect them to the member.
+    /// Called before the threads start.
     std::function<void(PeerPort)> on_peer_port = {};
     /// Called within start() when the member begins to wait for others, which may take for ever. `what` says for what, such
     /// as "a majority of the cluster".

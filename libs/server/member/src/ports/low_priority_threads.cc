@@ -9,8 +9,6 @@
 #include <system_error>
 #include <utility>
 
-#include <etcdpp/state/errc.h>
-
 namespace etcdpp::server {
 
 namespace {

@@ -13,7 +13,6 @@
 #include <etcdpp/config/restored_cluster_id.h>
 #include <etcdpp/config/source_address.h>
 #include <etcdpp/member_tls/ports.h>
-#include <etcdpp/net/listener.h>
 #include <etcdpp/peering/repair_rules.h>
 #include <etcdpp/peering/replacements.h>
 #include <etcdpp/state/errc.h>
@@ -39,20 +38,11 @@ class ConfirmationServer {
     });
     thread_.start();
   }
-  ConfirmationServer(const ConfirmationServer&) = delete;
-  ConfirmationServer& operator=(const ConfirmationServer&) = delete;
-  ~ConfirmationServer() {
-    listeners_.clear();
-    thread_.stop();
-  }
 
   base::Result<> open(const config::Config& config, const std::shared_ptr<net::Tls>& tls, base::Logger& logger) {
-    for (const Port& port : ports_of(config.listen_peer_urls, tls, !config.peer_tls.skip_client_san_verification)) {
-      ETCDPP_ASSIGN(auto listener,
-                    net::Listener::open(port.url, thread_, {nullptr, &http_}, {}, logger, port.security));
-      listener->start();
-      listeners_.push_back(std::move(listener));
-    }
+    const net::ListenerSecurity security{.tls = tls, .check_address = !config.peer_tls.skip_client_san_verification};
+    ETCDPP_ASSIGN(listeners_, bind_ports(config.listen_peer_urls, thread_, {nullptr, &http_}, {}, logger, security));
+    for (const auto& listener : listeners_) listener->start();
     return {};
   }
   void set_request(const ReplacementRequest& request) {
@@ -65,7 +55,7 @@ class ConfirmationServer {
   std::string request_ ETCDPP_GUARDED_BY(mutex_);
   net::HttpServer http_;
   net::IoThreads thread_;
-  std::vector<std::unique_ptr<net::Listener>> listeners_;
+  Listeners listeners_;
 };
 
 class NewId {

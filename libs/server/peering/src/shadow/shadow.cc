@@ -1,8 +1,6 @@
 #include <etcdpp/peering/shadow/shadow.h>
 
 #include <algorithm>
-#include <future>
-#include <memory>
 #include <utility>
 
 #include <etcdpp/base/temporary.h>
@@ -44,17 +42,6 @@ base::Result<> store_shadow_record(base::Env& env, const std::string& path, cons
   return file.publish_over(path);
 }
 
-/// Starts an asynchronous request, and waits until it completes or `thread` is stopped.
-template <typename T, typename Start>
-base::Result<T> await_response(LowPriorityThreads& thread, const Start& start) {
-  const auto promise = std::make_shared<std::promise<base::Result<T>>>();
-  auto future = promise->get_future();
-  start([promise](base::Result<T> result) { promise->set_value(std::move(result)); });
-  while (thread.sleep({}))
-    if (future.wait_for(std::chrono::milliseconds(50)) == std::future_status::ready) return future.get();
-  return base::Error(Errc::kStopped);
-}
-
 }  // namespace
 
 Shadow::Shadow(Member& member, PeerNetwork& network, base::Env& env, std::function<void()> on_difference)
@@ -69,12 +56,14 @@ base::Result<> Shadow::start() {
   return thread_.start([this] { run(); });
 }
 
-bool Shadow::admits(const raft::Message& message) {
+bool Shadow::admits_incoming(raft::Message& message) {
+  const raft::Term term = std::max<raft::Term>(term_at_start_, member_.state().term.load());
+  return !member_.state().shadow || filter_.admits_incoming(message, term, member_.clock().now());
+}
+
+bool Shadow::admits_outgoing(const raft::Message& message) {
   const MemberState& state = member_.state();
-  if (!state.shadow) return true;
-  const base::Instant now = member_.clock().now();
-  if (message.to != state.member_id) return filter_.admits_outgoing(message, state.disk.load().stalled(), now);
-  return filter_.admits_incoming(message, std::max<raft::Term>(term_at_start_, state.term.load()), now);
+  return !state.shadow || filter_.admits_outgoing(message, state.disk.load().stalled(), member_.clock().now());
 }
 
 Version Shadow::version() const {
@@ -121,8 +110,8 @@ void Shadow::run() {
 }
 
 void Shadow::follow_versions() {
-  const auto versions = await_response<MemberVersions>(
-      thread_, [this](Done<MemberVersions> done) { network_.versions(voters_in_turn(), std::move(done)); });
+  const auto versions = thread_.await<MemberVersions>(
+      [this](Done<MemberVersions> done) { network_.versions(voters_in_turn(), std::move(done)); });
   if (!versions) return;
   Version oldest = own_version();
   for (const auto& [id, reported] : *versions) oldest = std::min(oldest, reported.value_or(kEtcd35));
@@ -184,8 +173,8 @@ ShadowComparison Shadow::ask_voters(const mvcc::KeyValueHash& own) {
     const std::int64_t compacted = member_.views().compact_revision();
     if (!thread_.sleep({}) || (own.revision >= compacted && own.compact_revision != compacted)) return std::nullopt;
     if (revision == 0 && member_.views().revision() != own.revision) return std::nullopt;
-    const auto answer = await_response<PeerAnswer>(
-        thread_, [&](Done<PeerAnswer> done) { network_.ask(id, hash_question(revision), timeout, std::move(done)); });
+    const auto answer = thread_.await<PeerAnswer>(
+        [&](Done<PeerAnswer> done) { network_.ask(id, hash_question(revision), timeout, std::move(done)); });
     if (const auto why = why_not_comparable(own, answer ? &*answer : nullptr)) {
       member_.basics().logger.info("a voter has no hash to compare",
                                    {{"remote-peer-id", base::hex(id)}, {"revision", own.revision}, {"reason", *why}});

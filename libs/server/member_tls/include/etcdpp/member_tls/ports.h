@@ -1,7 +1,6 @@
 #pragma once
 
 #include <memory>
-#include <string>
 #include <vector>
 
 #include <etcdpp/config/url.h>
@@ -9,14 +8,12 @@
 
 namespace etcdpp::server {
 
-/// The arguments for one net::Listener.
-struct Port {
-  std::string url;
-  net::ListenerSecurity security;
-};
+using Listeners = std::vector<std::unique_ptr<net::Listener>>;
 
-/// The ports for the URLs of one flag. An address that is listed with and without TLS is one port, which serves both.
-std::vector<Port> ports_of(const std::vector<config::Url>& urls, const std::shared_ptr<net::Tls>& tls,
-                           bool check_address);
+/// Binds the ports for the URLs of one flag. An address that is listed with and without TLS is one port, which serves
+/// both. The arguments are those of net::Listener::open().
+base::Result<Listeners> bind_ports(const std::vector<config::Url>& urls, net::IoThreads& threads,
+                                   net::Protocols protocols, const net::Limits& limits, base::Logger& logger,
+                                   net::ListenerSecurity security);
 
 }  // namespace etcdpp::server

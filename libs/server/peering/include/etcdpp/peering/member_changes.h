@@ -16,11 +16,10 @@ class PeerNetwork;
 /// Changes of the membership that an operator asks for. Each one is checked against etcd's rules (membership_rules.h), and then
 /// proposed. `done` runs in `home` when this member has applied it.
 ///
-/// Threads: any. Ownership: everything that it refers to must outlive it. The network is null if the members exchange their messages
-/// in memory; all of them then count as connected.
+/// Threads: any. Ownership: everything that it refers to must outlive it.
 class MemberChanges {
  public:
-  MemberChanges(const Basics& basics, const Cluster& cluster, PeerNetwork* network) : basics_(basics), cluster_(cluster), network_(network) {}
+  MemberChanges(const Basics& basics, const Cluster& cluster, PeerNetwork& network) : basics_(basics), cluster_(cluster), network_(network) {}
 
   /// `done` gets the new member. The error for malformed URLs is kBadMemberUrls.
   void add(std::vector<std::string> peer_urls, bool learner, net::Executor& home, Done<MemberRecord> done) const;
@@ -44,7 +43,7 @@ class MemberChanges {
 
   const Basics basics_;
   const Cluster cluster_;
-  PeerNetwork* const network_;
+  PeerNetwork& network_;
 };
 
 }  // namespace etcdpp::server

@@ -3,11 +3,11 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <vector>
 
 #include <etcdpp/base/logger.h>
 #include <etcdpp/base/result.h>
 #include <etcdpp/net/http_client.h>
+#include <etcdpp/peering/message_filters.h>
 #include <etcdpp/peering/peer_client.h>
 #include <etcdpp/raft/types.h>
 #include <etcdpp/state/waiters.h>
@@ -38,7 +38,7 @@ void ask_about_store(const AskPeer& ask, std::uint64_t cluster_id, std::function
 ///   blocks no normal election, because every quorum then includes a member with a longer WAL.
 ///
 /// The guard stores nothing: after a restart, the WAL shows whether it is still needed. Threads: any.
-class OriginGuard {
+class OriginGuard final : public MessageFilter {
  public:
   struct Ports {
     std::uint64_t cluster_id = 0;
@@ -46,6 +46,7 @@ class OriginGuard {
     base::Logger& logger;
     /// Each answer must have come before the guard is destroyed.
     std::function<void(raft::NodeId, net::OutgoingRequest, Done<PeerAnswer>)> ask;
+    /// Sends a message unfiltered, so the guard must be the last filter.
     std::function<void(raft::Message)> send;
     /// Called once if a peer was restored under a new cluster ID, which this member cannot adopt while it runs.
     std::function<void()> on_restored_peer = [] {};
@@ -54,12 +55,12 @@ class OriginGuard {
   /// `first_entries` is the number of bootstrap entries if the member has nothing else. 0 disables the guard.
   OriginGuard(raft::Index first_entries, Ports ports);
 
-  /// Removes vote requests from `messages`, and sends each once its recipient has confirmed that it is empty.
-  void hold_back_campaign(std::vector<raft::Message>& messages);
-  /// Filters an incoming message, and returns the message to pass to Raft.
-  raft::Message admit(raft::Message message);
+  /// Holds back a vote request, and sends it once its recipient has confirmed that it is empty.
+  bool admits_outgoing(const raft::Message& message) override;
+  /// Rejects an append, and passes a heartbeat to Raft in its place.
+  bool admits_incoming(raft::Message& message) override;
   /// Refuses a snapshot at the last bootstrap entry. Raft would ignore it, and yet acknowledge it.
-  base::Result<> admit_snapshot(raft::NodeId from, raft::Index index);
+  base::Result<> admit_snapshot(raft::Message& message) override;
 
  private:
   bool in_doubt() const;

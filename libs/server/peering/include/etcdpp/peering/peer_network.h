@@ -19,12 +19,11 @@
 #include <etcdpp/net/http1.h>
 #include <etcdpp/net/io_thread.h>
 #include <etcdpp/net/listener.h>
-#include <etcdpp/peering/core_alarm.h>
+#include <etcdpp/net/timer_wheel.h>
 #include <etcdpp/peering/corruption_checks.h>
 #include <etcdpp/peering/lease_batches.h>
-#include <etcdpp/peering/origin_guard.h>
+#include <etcdpp/peering/message_filters.h>
 #include <etcdpp/peering/peer_client.h>
-#include <etcdpp/peering/rollback_guard.h>
 #include <etcdpp/peering/snapshot_transfers.h>
 #include <etcdpp/peering/state_watch.h>
 #include <etcdpp/transport/transport.h>
@@ -49,7 +48,7 @@ using PeerAnswers = std::map<raft::NodeId, PeerAnswer>;
 /// Threads: it runs in the single loop of `io`, which serves no clients, so they do not hold up messages of raft. The owner runs the
 /// loops of the member after each turn. stop() ends that loop. The functions of Peers can be called from any thread, also before
 /// start() and after stop(); they do nothing then.
-class PeerNetwork final : public Peers, private transport::LocalMember {
+class PeerNetwork final : public Peers, private transport::LocalMember, private net::Timer {
  public:
   PeerNetwork(const config::Config& config, std::shared_ptr<net::Tls> tls, net::IoThreads& io, const base::Clock& clock, base::Logger& logger);
   PeerNetwork(const PeerNetwork&) = delete;
@@ -70,13 +69,14 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
     std::function<void()> on_diverged;
     /// A snapshot could not be sent because the database is corrupt. This comes in the thread of the transfer.
     std::function<void(const base::Error&)> on_corruption;
-    /// See OriginGuard::Ports.
-    std::function<void()> on_restored_peer = [] {};
   };
-  /// Call it before start(). A member checks its own directory only with --self-repair=replace, which can act on a finding.
-  void guard_against_rollback(Member& member, bool existed);
-  /// Drops the raft messages, in both directions, for which `admits` is false. It runs in any thread. Call this before start().
-  void filter_messages(std::function<bool(const raft::Message&)> admits) { admits_ = std::move(admits); }
+  /// Every message of raft passes these, in both directions. Add to them before start().
+  MessageFilters& filters() { return filters_; }
+  /// For a filter that has held a message back. An incoming one passes all filters again, and an outgoing one none.
+  void release_incoming(raft::Message message) {
+    if (receive(std::move(message))) end_of_batch();
+  }
+  void release_outgoing(raft::Message message) { transport_->send({std::move(message)}); }
   /// Begins to talk. The events come in the thread of this network.
   void start(Member& member, const KeyHasher& hasher, Events events);
   void stop();
@@ -94,6 +94,8 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   /// Sends the same request to all other members. `then` gets the answers that came in time, in the thread of this network,
   /// or at once if there is nobody to ask. Answers that do not name this cluster come from strangers, and are left out.
   void ask_others(const net::OutgoingRequest& request, base::Duration patience, std::move_only_function<void(PeerAnswers)> then);
+  /// The same for all that this one has heard of, also through add_members(). Strangers are not left out.
+  void ask_known(const net::OutgoingRequest& request, base::Duration patience, std::move_only_function<void(PeerAnswers)> then);
   /// How many bytes have arrived in the longest transfer of a database so far.
   std::uint64_t most_received_bytes() const { return most_received_bytes_; }
   /// For the metrics.
@@ -122,7 +124,8 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   void snapshot_sent(raft::NodeId to, raft::Index index, bool taken) override;
   base::Result<std::unique_ptr<transport::IncomingSnapshot>> begin_snapshot(raft::Message message, transport::DatabaseForm form) override;
 
-  void guard_origin();
+  /// The turn in which the time of wake_at() comes runs the loops of the member.
+  void on_timer() override {}
   void send_snapshot(raft::Message message);
   bool may_offer_snapshot(raft::NodeId to);
   void snapshot_unreadable(raft::NodeId to, const base::Error& error);
@@ -140,12 +143,9 @@ class PeerNetwork final : public Peers, private transport::LocalMember {
   // These do not change between start() and stop().
   Member* member_ = nullptr;
   Events events_;
-  std::function<bool(const raft::Message&)> admits_;
+  MessageFilters filters_;
   std::optional<transport::Transport> transport_;
-  std::optional<OriginGuard> origin_guard_;
-  std::optional<RollbackGuard> rollback_guard_;
   std::optional<SnapshotTransfers> transfers_;
-  std::optional<CoreAlarm> alarm_;
   std::optional<StateWatch> state_watch_;
   std::optional<CorruptionChecks> corruption_checks_;
   bool running_ = false;

@@ -11,7 +11,7 @@
 #include <etcdpp/base/guarded.h>
 #include <etcdpp/member/ports/low_priority_threads.h>
 #include <etcdpp/net/tls.h>
-#include <etcdpp/raft/types.h>
+#include <etcdpp/peering/message_filters.h>
 #include <etcdpp/repair/finding.h>
 #include <etcdpp/repair/known_loss.h>
 
@@ -32,8 +32,8 @@ class Questions;
 /// The guard ends when the member applies an entry from a leader. That entry has a higher term than all that the member
 /// had before the restore, so Raft's own rules are safe again.
 ///
-/// Threads: admits() is thread-safe; only the owner calls the other functions. A background thread polls the peers.
-class RestoreGuard {
+/// Threads: only the owner calls start() and stop(). A background thread polls the peers.
+class RestoreGuard final : public MessageFilter {
  public:
   struct Ports {
     Member& member;
@@ -44,16 +44,13 @@ class RestoreGuard {
   };
   /// The member must not run yet.
   explicit RestoreGuard(Ports ports);
-  RestoreGuard(const RestoreGuard&) = delete;
-  RestoreGuard& operator=(const RestoreGuard&) = delete;
-  ~RestoreGuard() { stop(); }
 
   base::Result<> start();
   /// Waits for any request in flight. It is idempotent.
-  void stop();
+  void stop() { thread_.join(); }
 
-  /// Whether a message may pass, in either direction. Raft repeats those that are dropped.
-  bool admits(const raft::Message& message);
+  bool admits_incoming(raft::Message& message) override;
+  bool admits_outgoing(const raft::Message& message) override { return trusts(message.to); }
 
  private:
   enum class Origin {
@@ -64,6 +61,7 @@ class RestoreGuard {
   };
 
   bool is_over() const;
+  bool trusts(raft::NodeId peer);
   base::Result<> run();
   Origin ask(Questions& questions, const std::vector<std::string>& urls) const;
   base::Result<> trust(const std::set<raft::NodeId>& peers);

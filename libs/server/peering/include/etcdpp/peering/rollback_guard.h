@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <etcdpp/net/http1.h>
+#include <etcdpp/peering/message_filters.h>
 #include <etcdpp/peering/peer_client.h>
 #include <etcdpp/raft/types.h>
 #include <etcdpp/state/member_state.h>
@@ -20,7 +21,7 @@ namespace etcdpp::server {
 /// asks whether it has served before. If no peer responds, a rollback goes unnoticed.
 ///
 /// Threads: the I/O thread of the peer port. At most kMaxHeld messages are delayed; further ones are dropped.
-class RollbackGuard {
+class RollbackGuard final : public MessageFilter {
  public:
   static constexpr std::size_t kMaxHeld = 64;
   using Answers = std::map<raft::NodeId, PeerAnswer>;
@@ -44,14 +45,14 @@ class RollbackGuard {
   /// Without `start`, the guard checks nothing, and only answers the requests of peers on `server`.
   RollbackGuard(std::optional<Start> start, net::HttpServer& server, Ports ports);
 
-  /// Returns whether the message may go to Raft now. Otherwise the guard takes ownership of it.
-  bool admit(raft::Message& message);
-  /// Whether messages pass. A snapshot must wait for that too.
-  bool is_open() const { return !start_; }
-  /// Call it when a peer reports that this ID was removed. A wiped member that reaches no peer bootstraps again with
-  /// its initial ID, which an earlier replacement may have removed. So if this directory has never taken part in the
-  /// cluster, the guard reports a rollback and returns true.
-  bool take_removal_as_rollback();
+  /// Holds messages back until the peers have answered.
+  bool admits_incoming(raft::Message& message) override;
+  base::Result<> admit_snapshot(raft::Message& /*message*/) override {
+    return start_ ? base::Error(transport::Errc::kOverloaded) : base::Result<>();
+  }
+  /// A wiped member that reaches no peer bootstraps again with its initial ID, which an earlier replacement may have
+  /// removed. So if this directory has never taken part in the cluster, the guard reports a rollback instead.
+  bool admits_removal() override;
 
  private:
   struct Heard {

@@ -24,7 +24,7 @@ struct MemberTls;
 class MetricsPage {
  public:
   MetricsPage(const Basics& basics, const Cluster& cluster, const Storage& storage, const WatchService& watch, const GrpcMetrics& grpc,
-              const ClientVersions& versions, const PeerNetwork* network, const MemberTls& tls, const audit::Log* audit_log)
+              const ClientVersions& versions, const PeerNetwork& network, const MemberTls& tls, const audit::Log* audit_log)
       : basics_(basics), cluster_(cluster), storage_(storage), watch_(watch), grpc_(grpc), versions_(versions), network_(network), tls_(tls), audit_log_(audit_log) {}
 
   /// Adds the families of a part that only the owner knows. Call it before the page is served.
@@ -44,7 +44,7 @@ class MetricsPage {
   const WatchService& watch_;
   const GrpcMetrics& grpc_;
   const ClientVersions& versions_;
-  const PeerNetwork* const network_;  // null if there is none
+  const PeerNetwork& network_;
   const MemberTls& tls_;
   const audit::Log* const audit_log_;  // null if there is none
   std::vector<std::function<void(Families&)>> others_;

@@ -40,8 +40,7 @@ class Peers {
   /// Asks all other members for their versions (GET /version). `done` gets an element for each, which is empty if it did not
   /// answer.
   virtual void versions(std::vector<raft::NodeId> members, Done<MemberVersions> done) = 0;
-  /// Since when messages have passed between this member and the other. Empty while they do not. The default is for networks
-  /// in memory: since the start.
+  /// Since when messages have passed between this member and the other. Empty while they do not. The default is since the start.
   virtual std::optional<base::Instant> active_since(raft::NodeId) const { return base::Instant{}; }
   /// The measured round trip time to the other member, also if it has just gone. Zero if it is not known.
   virtual base::Duration round_trip(raft::NodeId) const { return {}; }

@@ -2,7 +2,9 @@
 
 #include <condition_variable>
 #include <functional>
+#include <future>
 #include <list>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -10,6 +12,7 @@
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/guarded.h>
 #include <etcdpp/base/result.h>
+#include <etcdpp/state/errc.h>
 
 namespace etcdpp::server {
 
@@ -31,6 +34,16 @@ class LowPriorityThreads {
   void join();
   /// Lets the work pause. Returns false, without further delay, once join() has been called.
   bool sleep(base::Duration time);
+  /// Lets the work wait for the result of a request, for which `ask` gets the callback. The error is kStopped after join().
+  template <typename T, typename Ask>
+  base::Result<T> await(const Ask& ask) {
+    const auto promise = std::make_shared<std::promise<base::Result<T>>>();
+    auto future = promise->get_future();
+    ask([promise](base::Result<T> result) { promise->set_value(std::move(result)); });
+    while (sleep({}))
+      if (future.wait_for(std::chrono::milliseconds(20)) == std::future_status::ready) return future.get();
+    return base::Error(Errc::kStopped);
+  }
 
  private:
   struct Running {

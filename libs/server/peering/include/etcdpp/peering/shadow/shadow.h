@@ -13,6 +13,7 @@
 #include <etcdpp/member/ports/low_priority_threads.h>
 #include <etcdpp/metrics/families.h>
 #include <etcdpp/mvcc/compaction_hashes.h>
+#include <etcdpp/peering/message_filters.h>
 #include <etcdpp/peering/shadow/comparison.h>
 #include <etcdpp/peering/shadow/message_filter.h>
 #include <etcdpp/state/cluster_version.h>
@@ -30,7 +31,7 @@ class PeerNetwork;
 ///
 /// Threads: it has a low-priority thread. Construct it before the member's threads run, and call stop() before the
 /// network stops. Any thread may call the other functions.
-class Shadow {
+class Shadow final : public MessageFilter {
  public:
   /// `on_difference` runs once, in the shadow's thread, after the member was set to diverged.
   Shadow(Member& member, PeerNetwork& network, base::Env& env, std::function<void()> on_difference);
@@ -38,8 +39,8 @@ class Shadow {
   base::Result<> start();
   void stop() { thread_.join(); }
 
-  /// For PeerNetwork::filter_messages().
-  bool admits(const raft::Message& message);
+  bool admits_incoming(raft::Message& message) override;
+  bool admits_outgoing(const raft::Message& message) override;
   /// The server version to report to peers: that of the oldest voter, so that the shadow never affects an upgrade.
   Version version() const;
   /// If the member has diverged as a shadow, returns its last match. Later base snapshots are suspect.
