@@ -279,7 +279,7 @@ void Member::assemble_tasks(const repair::Promises& promises) {
   promise_keeper_ = std::make_unique<PromiseKeeper>(promises, PromiseKeeper::Ports{state_, *wal_loop_, tasks_, options_.logger, options_.wake_core, options_.on_ready});
   // If the last run ended before it erased its floor, raft has dropped that already, and the raft loop will not tell.
   if (promises.floor && !raft_loop_->raft().floor()) tasks_.post([this] { promise_keeper_->floor_dropped(); });
-  publisher_ = std::make_unique<Publisher>(Publisher::Ports{options_.config, state_, tasks_, options_.logger, propose, [this] { promise_keeper_->published(); }});
+  publisher_ = std::make_unique<Publisher>(Publisher::Ports{options_.config, state_, tasks_, options_.logger, propose, [this] { promise_keeper_->ready_if_due(); }});
   timeouts_ = std::make_unique<ProposalTimeouts>(ProposalTimeouts::Ports{
       .member = state_,
       .waiters = waiters_,

@@ -48,13 +48,5 @@ TEST_CASE("fair queue: erased items cost their connection nothing") {
   CHECK(serve_all(queue) == "ABa");
 }
 
-TEST_CASE("fair queue: a connection that is skipped keeps its place") {
-  FairQueue<char> queue;
-  queue.push(1, 10, 'A');
-  for (const char item : {'a', 'b'}) queue.push(2, 20, item);
-  CHECK(*queue.pop_if([](std::uint64_t connection, char) { return connection != 1; }) == 'a');
-  CHECK(serve_all(queue) == "Ab");
-}
-
 }  // namespace
 }  // namespace etcdpp::server

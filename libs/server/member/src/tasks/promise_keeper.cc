@@ -43,10 +43,6 @@ void PromiseKeeper::floor_dropped() {
   ports_.wake_core();
 }
 
-void PromiseKeeper::published() {
-  ready_if_due();
-}
-
 void PromiseKeeper::ready_if_due() {
   if (under_floor_ || !ports_.member.published) return;
   if (ports_.member.refilling.exchange(false))

@@ -33,11 +33,10 @@ class PromiseKeeper {
   /// Call it at each tick.
   void look(const std::shared_ptr<const ClusterFacts>& facts);
   void floor_dropped();
-  void published();
-
- private:
+  /// Call it when the member is published.
   void ready_if_due();
 
+ private:
   const Ports ports_;
   bool under_floor_;
   std::vector<MemberRecord> members_;

@@ -40,9 +40,6 @@ class RepairMonitor {
     std::function<std::uint64_t()> received_bytes;
   };
   explicit RepairMonitor(Ports ports) : ports_(std::move(ports)) {}
-  RepairMonitor(const RepairMonitor&) = delete;
-  RepairMonitor& operator=(const RepairMonitor&) = delete;
-  ~RepairMonitor() { stop(); }
 
   /// Serves `GET /etcdpp/repair`.
   void add_endpoint(net::HttpServer& peer_port);
@@ -98,7 +95,7 @@ class RepairMonitor {
   std::atomic<base::Instant> verified_until_{base::Instant::min()};
   /// Requests to verify the database are ignored until then.
   std::atomic<base::Instant> next_verification_{base::Instant::min()};
-  LowPriorityThreads threads_{"repair"};
+  LowPriorityThreads threads_{"repair"};  // last, so that they end first
 };
 
 }  // namespace etcdpp::server

@@ -46,19 +46,10 @@ class FairQueue {
 
   /// Serves the item whose turn it is.
   std::optional<Item> pop() {
-    return pop_if([](Connection, const Item&) { return true; });
-  }
-  /// Serves the next item for which `eligible(connection, item)` holds. Only the first item of each connection is
-  /// considered, and those that are skipped keep their places.
-  template <typename Predicate>
-  std::optional<Item> pop_if(const Predicate& eligible) {
-    for (const auto& [tag, ticket] : turns_) {
-      const Entry& entry = entries_.at(ticket);
-      if (!eligible(entry.connection, entry.item)) continue;
-      served_tag_ = std::max(served_tag_, tag);
-      return remove(ticket, /*served=*/true);
-    }
-    return std::nullopt;
+    if (empty()) return std::nullopt;
+    const auto [tag, ticket] = *turns_.begin();
+    served_tag_ = std::max(served_tag_, tag);
+    return remove(ticket, /*served=*/true);
   }
 
   /// Removes an item without serving it. The result is empty if the item has already left.

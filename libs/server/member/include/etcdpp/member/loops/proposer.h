@@ -64,9 +64,6 @@ class Proposer {
   std::size_t pending_bytes() const { return waiters_.bytes() + queue_.stats().queued_bytes; }
   /// A new id for a lease, or for anything else that needs a unique id.
   std::uint64_t next_id() { return ids_.next(); }
-  /// The time limit of a request.
-  base::Duration request_timeout() const { return limits_.request_timeout; }
-  const base::Clock& clock() const { return clock_; }
 
  private:
   PendingProposal prepare(std::uint64_t id, base::SharedBytes payload, Done<ResponseMessage> done, base::Executor& home) const;

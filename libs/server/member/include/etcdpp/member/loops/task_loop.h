@@ -33,7 +33,6 @@ class TaskLoop final : public base::Executor {
     answers_.flush();
     return true;
   }
-  bool idle() const { return mailbox_.empty(); }
 
   /// For tasks: runs `task` at the first tick after `pause`. A member that stops has no ticks, so nothing of this delays its end.
   void run_later(base::Duration pause, base::Task task) { later_.emplace(clock_.now() + pause, std::move(task)); }
