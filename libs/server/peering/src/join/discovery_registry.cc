@@ -15,7 +15,7 @@
 #include <etcdpp/peering/join/discovery.h>
 #include <etcdpp/state/errc.h>
 
-#include "questions.h"
+#include "client/questions.h"
 
 namespace etcdpp::server {
 

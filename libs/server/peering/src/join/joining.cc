@@ -17,10 +17,10 @@
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/membership_rules.h>
 
+#include "client/peer_versions.h"
+#include "client/questions.h"
+#include "client/running_cluster.h"
 #include "late_names.h"
-#include "peer_versions.h"
-#include "questions.h"
-#include "running_cluster.h"
 
 namespace etcdpp::server {
 

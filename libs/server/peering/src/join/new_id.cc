@@ -18,8 +18,8 @@
 #include <etcdpp/state/errc.h>
 #include <etcdpp/state/replacement.h>
 
-#include "health_request.h"
-#include "running_cluster.h"
+#include "client/running_cluster.h"
+#include "repair/health_request.h"
 
 namespace etcdpp::server {
 

@@ -9,7 +9,7 @@
 #include <etcdpp/state/divergence.h>
 #include <etcdpp/state/errc.h>
 
-#include "questions.h"
+#include "client/questions.h"
 
 namespace etcdpp::server {
 

@@ -8,7 +8,7 @@
 
 #include <etcdpp/base/bytes.h>
 
-#include "running_cluster.h"
+#include "client/running_cluster.h"
 
 namespace etcdpp::server {
 

@@ -9,7 +9,7 @@
 #include <etcdpp/base/random.h>
 #include <etcdpp/config/source_address.h>
 
-#include "questions.h"
+#include "client/questions.h"
 
 namespace etcdpp::server {
 namespace {

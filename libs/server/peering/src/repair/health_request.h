@@ -7,7 +7,7 @@
 #include <etcdpp/net/http1.h>
 #include <etcdpp/peering/peer_health.h>
 
-#include "questions.h"
+#include "client/questions.h"
 
 namespace etcdpp::server {
 

@@ -6,7 +6,7 @@
 #include <etcdpp/peering/repair_monitor.h>
 #include <etcdpp/peering/repair_rules.h>
 
-#include "questions.h"
+#include "client/questions.h"
 
 namespace etcdpp::server {
 

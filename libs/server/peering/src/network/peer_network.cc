@@ -17,7 +17,7 @@
 
 #include <leasepb/lease.pb.h>
 
-#include "peer_versions.h"
+#include "client/peer_versions.h"
 
 namespace etcdpp::server {
 

@@ -8,7 +8,7 @@
 #include <etcdpp/peering/corruption_checks.h>
 #include <etcdpp/state/errc.h>
 
-#include "peer_versions.h"
+#include "client/peer_versions.h"
 
 namespace etcdpp::server {
 

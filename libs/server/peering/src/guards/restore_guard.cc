@@ -11,7 +11,7 @@
 #include <etcdpp/peering/corruption_checks.h>
 #include <etcdpp/repair/errc.h>
 
-#include "health_request.h"
+#include "repair/health_request.h"
 
 namespace etcdpp::server {
 

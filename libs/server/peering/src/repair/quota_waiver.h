@@ -7,7 +7,7 @@
 #include <etcdpp/net/tls.h>
 #include <etcdpp/raft/types.h>
 
-#include "questions.h"
+#include "client/questions.h"
 
 namespace etcdpp::server {
 

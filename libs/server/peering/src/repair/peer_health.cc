@@ -7,8 +7,8 @@
 
 #include <etcdpp/member/member.h>
 
+#include "client/running_cluster.h"
 #include "health_request.h"
-#include "running_cluster.h"
 
 namespace etcdpp::server {
 
