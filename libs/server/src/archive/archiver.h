@@ -46,8 +46,6 @@ class Archiver {
   /// `shadow` is null without --shadow.
   Archiver(Member& member, Timelines& timelines, const Shadow* shadow, base::Env& env, Target target);
   ~Archiver() { stop(); }
-  Archiver(const Archiver&) = delete;
-  Archiver& operator=(const Archiver&) = delete;
 
   void start();
   /// Gives the last writes a few seconds to reach the archive.

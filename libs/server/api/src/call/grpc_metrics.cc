@@ -3,18 +3,11 @@
 #include <algorithm>
 #include <iterator>
 
-#include <etcdserverpb/rpc.pb.h>
-
 namespace etcdpp::server {
 
 namespace {
 
-net::MethodKind kind_of(const google::protobuf::MethodDescriptor& method) {
-  if (method.client_streaming()) return net::MethodKind::kBidiStream;
-  return method.server_streaming() ? net::MethodKind::kServerStream : net::MethodKind::kUnary;
-}
-
-// This is a service of gRPC, which etcd's schema does not contain.
+// grpc-proxy does not have this service.
 constexpr std::string_view kHealthService = "grpc.health.v1.Health";
 constexpr std::pair<std::string_view, net::MethodKind> kHealthMethods[] = {
     {"Check", net::MethodKind::kUnary}, {"List", net::MethodKind::kUnary}, {"Watch", net::MethodKind::kServerStream}};
@@ -24,14 +17,6 @@ constexpr std::pair<std::string_view, net::MethodKind> kHealthMethods[] = {
 GrpcMetrics::GrpcMetrics(const net::GrpcServer& server, unsigned io_threads) : threads_(io_threads) {
   for (const auto& method : server.methods())
     rows_.push_back({method->service, method->name, std::string(net::method_kind_name(method->kind)), method->index});
-  const google::protobuf::FileDescriptor& schema = *etcdserverpb::RangeRequest::descriptor()->file();
-  for (int s = 0; s < schema.service_count(); ++s)
-    for (int m = 0; m < schema.service(s)->method_count(); ++m) {
-      const auto& method = *schema.service(s)->method(m);
-      const std::string service(schema.service(s)->full_name()), name(method.name());
-      if (server.find("/" + service + "/" + name)) continue;
-      rows_.push_back({service, name, std::string(net::method_kind_name(kind_of(method))), kUncounted});
-    }
   for (const auto& [name, kind] : kHealthMethods)
     if (!server.find("/" + std::string(kHealthService) + "/" + std::string(name)))
       rows_.push_back({std::string(kHealthService), std::string(name), std::string(net::method_kind_name(kind)), kUncounted});

@@ -92,6 +92,8 @@ TEST_CASE("every method and code is there at zero, calls are counted over thread
   net::GrpcServer server;
   const net::GrpcMethod& range = server.unary("/etcdserverpb.KV/Range", [](net::CallRef, std::string_view) {});
   const net::GrpcMethod& watch = server.bidi_stream("/etcdserverpb.Watch/Watch", {});
+  server.unary("/etcdserverpb.KV/Put", [](net::CallRef, std::string_view) {});
+  server.server_stream("/etcdserverpb.Maintenance/Snapshot", [](net::CallRef, std::string_view) {});
   GrpcMetrics metrics(server, 2);
   for (const unsigned thread : {0u, 1u, 1u}) {
     metrics.on_started(range, thread);
@@ -105,9 +107,9 @@ TEST_CASE("every method and code is there at zero, calls are counted over thread
   Families families;
   metrics.collect(families, true);
   const std::string text = std::move(families).text();
-  // The six services of etcdserverpb and gRPC's Health are there, whichever services are registered.
-  CHECK(lines_with(text, "grpc_server_started_total{") == 45);
-  CHECK(lines_with(text, "grpc_server_handled_total{") == 45 * 17);
+  // The three methods of gRPC's Health are there even if they are not registered.
+  CHECK(lines_with(text, "grpc_server_started_total{") == 7);
+  CHECK(lines_with(text, "grpc_server_handled_total{") == 7 * 17);
   CHECK(has_line(text, R"(grpc_server_started_total{grpc_method="Range",grpc_service="etcdserverpb.KV",grpc_type="unary"} 3)"));
   CHECK(has_line(text, R"(grpc_server_started_total{grpc_method="Watch",grpc_service="etcdserverpb.Watch",grpc_type="bidi_stream"} 1)"));
   CHECK(has_line(text, R"(grpc_server_started_total{grpc_method="Snapshot",grpc_service="etcdserverpb.Maintenance",grpc_type="server_stream"} 0)"));

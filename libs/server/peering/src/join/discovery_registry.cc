@@ -1,6 +1,4 @@
 // The members of a new cluster register at another etcd cluster. It is asked over its JSON gateway.
-#include <openssl/evp.h>
-
 #include <algorithm>
 #include <charconv>
 #include <thread>
@@ -8,6 +6,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <etcdpp/base/base64.h>
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/config/identity.h>
 #include <etcdpp/member_tls/member_tls.h>
@@ -23,13 +22,6 @@ namespace {
 
 constexpr base::Duration kBetweenLooks = std::chrono::seconds(1);
 constexpr base::Duration kLongestPause = std::chrono::seconds(256);
-
-std::string encoded(std::string_view text) {
-  std::string out((text.size() + 2) / 3 * 4 + 1, '\0');
-  const int size = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()), reinterpret_cast<const unsigned char*>(text.data()), static_cast<int>(text.size()));
-  out.resize(static_cast<std::size_t>(size));
-  return out;
-}
 
 /// The field of a key or a value; empty if there is none.
 std::string decoded(const nlohmann::json& object, const char* name) {
@@ -53,7 +45,7 @@ class Registry {
   };
 
   base::Result<std::size_t> size() {
-    ETCDPP_ASSIGN(const auto answer, ask("/v3/kv/range", {{"key", encoded(prefix_ + "/_config/size")}}));
+    ETCDPP_ASSIGN(const auto answer, ask("/v3/kv/range", {{"key", base::base64(prefix_ + "/_config/size")}}));
     const auto rows = answer.find("kvs");
     if (rows == answer.end() || rows->empty()) return without_size("size key not found");
     const std::string text = decoded(rows->front(), "value");
@@ -66,7 +58,7 @@ class Registry {
   /// In the order in which they have come.
   base::Result<std::vector<Seat>> seats() {
     const std::string folder = prefix_ + "/members/", end = prefix_ + "/members0";
-    ETCDPP_ASSIGN(const auto answer, ask("/v3/kv/range", {{"key", encoded(folder)}, {"range_end", encoded(end)}, {"sort_target", "CREATE"}, {"sort_order", "ASCEND"}}));
+    ETCDPP_ASSIGN(const auto answer, ask("/v3/kv/range", {{"key", base::base64(folder)}, {"range_end", base::base64(end)}, {"sort_target", "CREATE"}, {"sort_order", "ASCEND"}}));
     std::vector<Seat> seats;
     if (const auto rows = answer.find("kvs"); rows != answer.end())
       for (const auto& row : *rows) {
@@ -77,7 +69,7 @@ class Registry {
   }
 
   base::Result<> take_seat(const Seat& seat) {
-    ETCDPP_TRY(ask("/v3/kv/put", {{"key", encoded(prefix_ + "/members/" + seat.id)}, {"value", encoded(seat.members)}}));
+    ETCDPP_TRY(ask("/v3/kv/put", {{"key", base::base64(prefix_ + "/members/" + seat.id)}, {"value", base::base64(seat.members)}}));
     return {};
   }
 

@@ -87,14 +87,15 @@ class PeerEndpoints : public std::enable_shared_from_this<PeerEndpoints> {
   void renew_lease(net::HttpExchangePtr exchange) const {
     etcdserverpb::LeaseKeepAliveRequest request;
     if (!read_lease_request(*exchange, request)) return;
-    member_.renew_lease_for_peer(request.id(), [self = shared_from_this(), id = request.id(), shared = share(std::move(exchange))](base::Result<std::int64_t> ttl) {
-      home_of(shared).post([self, id, shared, ttl = std::move(ttl)] {
-        if (!ttl) return self->answer_lease_error(**shared, ttl.error());
-        if (*ttl == 0) return self->answer_lease_error(**shared, base::Error(lease::Errc::kNotFound));
+    member_.renew_lease_for_peer(request.id(), [self = shared_from_this(), id = request.id(), exchange = std::move(exchange)](base::Result<std::int64_t> ttl) mutable {
+      net::Executor& home = exchange->executor();
+      home.post([self, id, exchange = std::move(exchange), ttl = std::move(ttl)] {
+        if (!ttl) return self->answer_lease_error(*exchange, ttl.error());
+        if (*ttl == 0) return self->answer_lease_error(*exchange, base::Error(lease::Errc::kNotFound));
         etcdserverpb::LeaseKeepAliveResponse response;
         response.set_id(id);
         response.set_ttl(*ttl);
-        answer_message(**shared, response);
+        answer_message(*exchange, response);
       });
     });
     member_.wake_core();
@@ -104,14 +105,15 @@ class PeerEndpoints : public std::enable_shared_from_this<PeerEndpoints> {
     leasepb::LeaseInternalRequest request;
     if (!read_lease_request(*exchange, request)) return;
     member_.time_to_live_for_peer(
-        request.leasetimetoliverequest(), [self = shared_from_this(), shared = share(std::move(exchange))](base::Result<etcdserverpb::LeaseTimeToLiveResponse> lease) {
-          home_of(shared).post([self, shared, lease = std::move(lease)]() mutable {
-            if (!lease) return self->answer_lease_error(**shared, lease.error());
-            if (lease->grantedttl() == 0) return self->answer_lease_error(**shared, base::Error(lease::Errc::kNotFound));
+        request.leasetimetoliverequest(), [self = shared_from_this(), exchange = std::move(exchange)](base::Result<etcdserverpb::LeaseTimeToLiveResponse> lease) mutable {
+          net::Executor& home = exchange->executor();
+          home.post([self, exchange = std::move(exchange), lease = std::move(lease)]() mutable {
+            if (!lease) return self->answer_lease_error(*exchange, lease.error());
+            if (lease->grantedttl() == 0) return self->answer_lease_error(*exchange, base::Error(lease::Errc::kNotFound));
             leasepb::LeaseInternalResponse response;
             *response.mutable_leasetimetoliveresponse() = *std::move(lease);
             response.mutable_leasetimetoliveresponse()->mutable_header();
-            answer_message(**shared, response);
+            answer_message(*exchange, response);
           });
         });
     member_.wake_core();
@@ -147,10 +149,6 @@ class PeerEndpoints : public std::enable_shared_from_this<PeerEndpoints> {
   static constexpr const char* kPromote = "/members/promote/";
 
  private:
-  using Shared = std::shared_ptr<net::HttpExchangePtr>;
-  static Shared share(net::HttpExchangePtr exchange) { return std::make_shared<net::HttpExchangePtr>(std::move(exchange)); }
-  static net::Executor& home_of(const Shared& exchange) { return (*exchange)->executor(); }
-
   void respond(net::HttpExchange& exchange, net::HttpResponse response) const {
     response.headers.emplace_back("X-Etcd-Cluster-ID", base::hex(cluster_.state().cluster_id));
     exchange.respond(std::move(response));

@@ -28,8 +28,6 @@ class SnapshotTransfers {
 
   SnapshotTransfers(const Basics& basics, const Storage& storage, transport::Transport& transport, OnBadRead on_bad_read)
       : basics_(basics), storage_(storage), transport_(transport), on_bad_read_(std::move(on_bad_read)) {}
-  SnapshotTransfers(const SnapshotTransfers&) = delete;
-  SnapshotTransfers& operator=(const SnapshotTransfers&) = delete;
   ~SnapshotTransfers() { stop(); }
 
   /// `message` is the MsgSnap that raft has created. Returns false if no thread could be started; otherwise the transport tells the

@@ -14,8 +14,7 @@ namespace etcdpp::server {
 
 /// The families grpc_server_*, and the bytes received from and sent to clients.
 ///
-/// Every method of etcd's services is included from the first scrape on, with every code, even if this server does not
-/// have the method.
+/// Every method is included from the first scrape on, with every code.
 ///
 /// Threads: the observer's functions run in the I/O threads. Each thread has its own tables, so a call costs a few
 /// additions. collect() can be called from any thread. Order: create this after all methods are registered, and before
