@@ -12,7 +12,6 @@
 #include <etcdpp/bolt/file_writer.h>
 #include <etcdpp/datadir/self_repair.h>
 #include <etcdpp/exchange/export.h>
-#include <etcdpp/config/errc.h>
 #include <etcdpp/member/member.h>
 #include <etcdpp/member/snapshot/received_snapshot.h>
 #include <etcdpp/repair/set_aside.h>
@@ -334,7 +333,7 @@ TEST_CASE("bootstrap: a start completes the installation of a received snapshot,
 TEST_CASE("bootstrap: a refusal of a new cluster's flags leaves no trace") {
   const DataDirectory directory;
   const Life life(directory, [](config::Config& config) { config.initial_cluster = "default=http://localhost:2380,b=http://localhost:2380"; });
-  CHECK(contains(life.refusal(), make_error_code(config::Errc::kInvalidInitialCluster).message()));
+  CHECK(contains(life.refusal(), "two members have the id"));
   CHECK(!fs::exists(directory.path()));
 }
 
