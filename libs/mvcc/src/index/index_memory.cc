@@ -103,11 +103,6 @@ bool IndexMemory::close_sparse_slabs() {
   return moving_bytes != 0;
 }
 
-void IndexMemory::close_first(std::size_t count) {
-  ETCDPP_ASSERT(count <= slabs_.size(), "a slab was unmapped while it was lent");
-  close({slabs_.data(), count});
-}
-
 void IndexMemory::close(std::span<Slab* const> slabs) {
   for (Slab* slab : slabs) {
     if (std::exchange(slab->closed, true)) continue;
@@ -127,13 +122,6 @@ bool IndexMemory::unmap_empty_slab() {
   ::munmap(start_of(empty_.back()), kSlab);
   empty_.pop_back();
   return true;
-}
-
-std::vector<std::span<char>> IndexMemory::regions() const {
-  std::vector<std::span<char>> all;
-  all.reserve(slabs_.size());
-  for (Slab* slab : slabs_) all.emplace_back(start_of(slab), kSlab);
-  return all;
 }
 
 bool IndexMemory::abandon_slabs() {

@@ -29,14 +29,10 @@ class IndexMemory {
 
   /// Closes the sparsest slabs if over a quarter of the open ones is unused. Returns whether pieces have to move.
   bool close_sparse_slabs();
-  /// Closes the first `count` of regions().
-  void close_first(std::size_t count);
   /// Whether the piece is in a closed slab.
   static bool must_move(void* piece, std::size_t bytes);
   /// Returns one closed and empty slab to the system. Returns false if there is none.
   bool unmap_empty_slab();
-  /// The memory of all slabs, the oldest first.
-  std::vector<std::span<char>> regions() const;
   /// Prepares the destruction: release() no longer touches the slabs. Returns whether there are pieces outside of
   /// them, which still have to be released.
   bool abandon_slabs();

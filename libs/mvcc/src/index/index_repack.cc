@@ -76,7 +76,6 @@ class TreeIndex::Repack {
 };
 
 bool TreeIndex::repack(std::size_t budget) {
-  if (memory_lent_) return false;
   if (!postponed_.empty()) {
     reclaim({});
     return true;
@@ -87,18 +86,6 @@ bool TreeIndex::repack(std::size_t budget) {
   root_ = slice.visit(root_, repack_from_.value_or(""));
   repack_from_ = slice.next_key();
   return true;
-}
-
-std::vector<std::span<char>> TreeIndex::lend_memory() {
-  memory_lent_ = true;
-  return memory_->regions();
-}
-
-void TreeIndex::take_memory_back(std::size_t remapped) {
-  memory_lent_ = false;
-  if (remapped == 0) return;
-  memory_->close_first(remapped);
-  repack_from_.emplace();
 }
 
 }  // namespace etcdpp::mvcc

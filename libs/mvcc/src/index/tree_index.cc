@@ -32,8 +32,7 @@ TreeIndex::TreeIndex(TreeIndex&& other) noexcept
       batch_(other.batch_),
       garbage_(std::move(other.garbage_)),
       postponed_(std::move(other.postponed_)),
-      repack_from_(std::move(other.repack_from_)),
-      memory_lent_(other.memory_lent_) {}
+      repack_from_(std::move(other.repack_from_)) {}
 
 TreeIndex& TreeIndex::operator=(TreeIndex&& other) noexcept {
   std::swap(memory_, other.memory_);
@@ -42,7 +41,6 @@ TreeIndex& TreeIndex::operator=(TreeIndex&& other) noexcept {
   std::swap(garbage_, other.garbage_);
   std::swap(postponed_, other.postponed_);
   std::swap(repack_from_, other.repack_from_);
-  std::swap(memory_lent_, other.memory_lent_);
   return *this;
 }
 

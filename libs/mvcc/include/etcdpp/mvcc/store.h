@@ -99,7 +99,7 @@ class Store {
   Compaction& compaction() { return compaction_; }
   /// The memory of the index: its nodes and keys.
   std::size_t index_memory_bytes() const { return index_->memory_bytes(); }
-  /// The index itself, for TreeIndex::lend_memory(). Any thread may ask for it, but only the apply loop may use it.
+  /// The index itself. Any thread may ask for it, but only the apply loop may use it.
   std::weak_ptr<TreeIndex> index() { return index_; }
 
   // For programs from the time when a store owned its Views, and restore() published the first one.

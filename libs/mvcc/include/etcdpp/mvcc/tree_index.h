@@ -270,11 +270,9 @@ class TreeIndex {
   /// publish, reclaim, and call it again. In the end, the index takes at most 4/3 of what it uses, plus 6 MiB.
   bool repack(std::size_t budget);
 
-  /// Returns the page-aligned regions that hold nearly all of the index, and suspends repack() so that they stay.
-  /// Between two changes, the caller may replace the mapping of a region by a private one with the same contents.
-  std::vector<std::span<char>> lend_memory();
-  /// Ends lend_memory(). repack() then moves the index out of the first `remapped` regions.
-  void take_memory_back(std::size_t remapped);
+  // For programs from the time when the index could move to disk. It lends no regions.
+  [[deprecated("the index stays in memory")]] std::vector<std::span<char>> lend_memory() { return {}; }
+  [[deprecated("the index stays in memory")]] void take_memory_back(std::size_t /*remapped*/) {}
 
   /// The memory that nodes and keys take from the system.
   std::size_t memory_bytes() const;
@@ -303,7 +301,6 @@ class TreeIndex {
   Garbage garbage_;
   Garbage postponed_;  // no root refers to it any more
   std::optional<base::Bytes> repack_from_;  // the key at which a running pass of repack() continues
-  bool memory_lent_ = false;
 };
 
 }  // namespace etcdpp::mvcc
