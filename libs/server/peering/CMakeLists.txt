@@ -10,7 +10,7 @@ etcdpp_add_library(peering
     src/repair/repair_monitor.cc src/repair/repair_rules.cc src/shadow/comparison.cc src/shadow/message_filter.cc src/shadow/shadow.cc
   DEPS etcdpp::base etcdpp::config etcdpp::raft etcdpp::mvcc etcdpp::lease etcdpp::net etcdpp::transport
     etcdpp::metrics etcdpp::state etcdpp::repair etcdpp::datadir etcdpp::member etcdpp::member_tls etcdpp::messages
-  PRIVATE_DEPS etcdpp::archive etcdpp::scrub OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json)
+  PRIVATE_DEPS etcdpp::archive etcdpp::scrub fmt::fmt nlohmann_json::nlohmann_json)
 
 etcdpp_add_test(peering_test
   SOURCES

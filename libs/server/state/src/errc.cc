@@ -34,7 +34,6 @@ std::string message_of(Errc code) {
     case Errc::kContextCanceled: return "context canceled";
     case Errc::kMemberNotFound: return "etcdserver: member not found";
     case Errc::kNotSupportedForLearner: return "etcdserver: rpc not supported for learner";
-    case Errc::kNotSupportedYet: return "etcdpp: not supported yet";
     case Errc::kUnknownMethod: return "etcdserver: unknown method";
     case Errc::kRangeStreamSortOrder: return "RangeStream does not support custom sort orders";
     case Errc::kRangeStreamRevisionFilter: return "RangeStream does not support revision filters";

@@ -68,7 +68,6 @@ StatusCode code_of(Errc e) {
     case Errc::kMemberNotFound:
     case Errc::kMembershipIdRemoved:
     case Errc::kMembershipIdNotFound: return StatusCode::kNotFound;
-    case Errc::kNotSupportedYet:
     case Errc::kRangeStreamSortOrder:
     case Errc::kRangeStreamRevisionFilter: return StatusCode::kUnimplemented;
     case Errc::kUnknownMethod:

@@ -33,7 +33,6 @@ enum class Errc {
   kContextCanceled,
   kMemberNotFound,
   kNotSupportedForLearner,
-  kNotSupportedYet,
   kUnknownMethod,
   kRangeStreamSortOrder,
   kRangeStreamRevisionFilter,
