@@ -333,8 +333,8 @@ TEST_CASE("bootstrap: a start completes the installation of a received snapshot,
 
 TEST_CASE("bootstrap: a refusal of a new cluster's flags leaves no trace") {
   const DataDirectory directory;
-  const Life life(directory, [](config::Config& config) { config.initial_cluster = "default=http://localhost:2380,b=http://localhost:1"; });
-  CHECK(contains(life.refusal(), "a cluster of 2 members"));
+  const Life life(directory, [](config::Config& config) { config.initial_cluster = "default=http://localhost:2380,b=http://localhost:2380"; });
+  CHECK(contains(life.refusal(), "two members have the id"));
   CHECK(!fs::exists(directory.path()));
 }
 

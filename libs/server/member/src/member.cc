@@ -89,7 +89,6 @@ base::Result<Bootstrapped> Member::bootstrap() {
   boot_options.wal.logger = &options.logger;
   boot_options.wal.clock = &options.clock;
   boot_options.threads = options.threads;
-  boot_options.has_peers = options.peers != nullptr;
   boot_options.joining = options.joining;
   boot_options.wal.on_sync = [&m = *metrics_](base::Duration took) { m.wal_sync.observe(took); };
   boot_options.wal.on_write = [&m = *metrics_](std::size_t bytes, base::Duration took) {
@@ -280,7 +279,7 @@ void Member::assemble_tasks(const repair::Promises& promises) {
   promise_keeper_ = std::make_unique<PromiseKeeper>(promises, PromiseKeeper::Ports{state_, *wal_loop_, tasks_, options_.logger, options_.wake_core, options_.on_ready});
   // If the last run ended before it erased its floor, raft has dropped that already, and the raft loop will not tell.
   if (promises.floor && !raft_loop_->raft().floor()) tasks_.post([this] { promise_keeper_->floor_dropped(); });
-  publisher_ = std::make_unique<Publisher>(Publisher::Ports{options_.config, state_, tasks_, options_.logger, propose, [this] { promise_keeper_->published(); }});
+  publisher_ = std::make_unique<Publisher>(Publisher::Ports{options_.config, state_, tasks_, options_.logger, propose, [this] { promise_keeper_->ready_if_due(); }});
   timeouts_ = std::make_unique<ProposalTimeouts>(ProposalTimeouts::Ports{
       .member = state_,
       .waiters = waiters_,
@@ -447,10 +446,6 @@ void Member::assemble_snapshot_installer() {
             options_.wake_core();
           },
       .dispose = [this](std::shared_ptr<void> large) { dispose(std::move(large)); },
-      .post_to_apply =
-          [this](std::move_only_function<void()> what) { apply_loop_->post([what = std::move(what)](ApplyLoop&) mutable { what(); }); },
-      .wake_apply = options_.wake_core,
-      .run_slowly = options_.run_slowly,
   });
 }
 

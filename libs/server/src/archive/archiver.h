@@ -46,8 +46,6 @@ class Archiver {
   /// `shadow` is null without --shadow.
   Archiver(Member& member, Timelines& timelines, const Shadow* shadow, base::Env& env, Target target);
   ~Archiver() { stop(); }
-  Archiver(const Archiver&) = delete;
-  Archiver& operator=(const Archiver&) = delete;
 
   void start();
   /// Gives the last writes a few seconds to reach the archive.
@@ -80,8 +78,6 @@ class Archiver {
   /// A diverged member archives nothing, because its revisions may be wrong. A shadow is the only source of its
   /// archive, so it keeps uploading its WAL, whose entries are the leader's.
   bool is_suspended() const { return member_.state().diverged && !(shadow_ != nullptr && shadow_->difference()); }
-  /// Returns false after stop().
-  bool sleep(base::Duration time);
 
   /// The applied state. It is empty during startup, and briefly when the term changes.
   std::optional<archive::Applied> applied_now() const;
@@ -108,7 +104,6 @@ class Archiver {
   std::atomic<std::uint64_t> store_began_at_;
 
   std::mutex mutex_;
-  std::condition_variable changed_;
   std::condition_variable tick_;
   bool ticked_ ETCDPP_GUARDED_BY(mutex_) = false;
   bool stopping_ ETCDPP_GUARDED_BY(mutex_) = false;
