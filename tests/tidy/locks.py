@@ -3,7 +3,7 @@
 
 usage: locks.py <root> <folder for results> <folder of generated headers>...
 
-The words are in libs/base/include/etcdpp/base/guarded.h. A library's sources that have to do with locks are
+The words are in libs/foundation/base/include/etcdpp/base/guarded.h. A library's sources that have to do with locks are
 read as one file, without compiling them.
 Exit code: 0 clean, 1 problems, 77 there is no clang that knows C++23's library.
 """

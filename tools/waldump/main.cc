@@ -1,5 +1,5 @@
 // waldump shows the contents of a write-ahead log, however damaged it is. This file reads the flags, and calls one
-// function of libs/inspect, which prints text or JSON.
+// function of libs/tools/inspect, which prints text or JSON.
 
 #include <csignal>
 #include <cstdio>

@@ -1,5 +1,5 @@
 // Package authcompat compares the library auth with Go's sort and with etcd's packages. It asks the program
-// auth_transcript (libs/auth/transcript/main.cc).
+// auth_transcript (libs/security/auth/transcript/main.cc).
 package authcompat
 
 import (

@@ -1,7 +1,7 @@
-// Command types writes libs/kubernetes/src/types.txt: the kinds of objects that an API server stores, and their
+// Command types writes libs/tools/kubernetes/src/types.txt: the kinds of objects that an API server stores, and their
 // protobuf messages. Run it again for a new version of Kubernetes:
 //
-//	cd tests/interop/kubernetes && go run ./cmd/types > ../../../libs/kubernetes/src/types.txt
+//	cd tests/interop/kubernetes && go run ./cmd/types > ../../../libs/tools/kubernetes/src/types.txt
 //
 // The tags of Kubernetes' own Go types tell what a schema in protobuf does not: the name of a field in YAML, whether it
 // is a pointer, and whether it is left out when it is empty.

@@ -46,7 +46,7 @@ struct SharingStats {
 ///
 /// Each call is forwarded with its client's token, and nothing is cached. The cluster therefore authorizes every
 /// request, and a response is as fresh as the member's. Only watches are coalesced; see
-/// libs/proxy/src/upstream_stream.h.
+/// libs/network/proxy/src/upstream_stream.h.
 ///
 /// Threads: everything runs in `thread`, and the listeners must use no other. Construct and destroy the proxy while
 /// that thread is not running, and stop the listeners first.
