@@ -22,11 +22,13 @@ def compiler_version(compiler: str) -> str:
 def digest(root: Path, folder: str) -> str:
     """Of the sources that are built in this folder.
 
-    CMakeLists.txt counts too, because the profile is keyed by the batches that its order of files gives."""
+    CMakeLists.txt counts too, because the profile is keyed by the batches that its order of files gives. So does the
+    place of the sources, because GCC finds the counts of a private function by the path of its file."""
     home = next(root.glob(folder.replace("/", "/*/") + "/CMakeLists.txt"), root / folder / "CMakeLists.txt").parent
     patterns = ("*.cc", "*.h", "CMakeLists.txt")
     paths = sorted(path for pattern in patterns for path in home.rglob(pattern))
-    return hashlib.sha256(b"".join(p.read_bytes() for p in paths if not p.stem.endswith("_test"))).hexdigest()[:16]
+    text = b"".join(p.read_bytes() for p in paths if not p.stem.endswith("_test"))
+    return hashlib.sha256(bytes(home.relative_to(root)) + text).hexdigest()[:16]
 
 
 def record(root: Path, version: str) -> None:

@@ -63,10 +63,15 @@ ROOMS["peering"] = ROOMS["member"] | {"member", "net", "transport", "member_tls"
 ROOMS["api"] = ROOMS["peering"] | {"peering", "audit", "credentials", "usage"}
 ROOMS["server"] = ROOMS["api"] | {"api", "gateway", "tracing"}
 
+# What `ls libs` shows: the libraries on the path of a write, and the groups of all others.
+TOP_LIBRARIES = {"raft", "wal", "mvcc", "lease", "transport"}
+GROUPS = {"foundation", "storage", "network", "security", "server", "backup", "tools"}
+PUBLIC_HEADERS = "tests/tidy/public_headers.txt"
+
 # What a folder must not include, not even through other headers, and why. Tests may.
 OUT_OF_REACH = {
     "libs/server/api": ("libs/server/member/include/etcdpp/member/member.h", "a service gets the ports of a member, not the member"),
-    "tools/etcdppctl": ("libs/server/(member|peering|api|include)/.*", "etcdppctl does not link the server"),
+    "tools/etcdppctl": ("libs/server/(member|peering|api|server)/.*", "etcdppctl does not link the server"),
 }
 
 # Third-party headers, and the folders that may include them. "tests" and "tools" may include any but where it is said.
@@ -161,6 +166,25 @@ def check_includes(tree):
 def check_layers(tree):
     yield from layers.cycles_of_libraries(ROOMS)
     yield from layers.problems(tree, OUT_OF_REACH)
+
+
+def check_places(tree):
+    for home in {found[0] for found in map(layers.LIBRARY.match, tree) if found}:
+        _, top, *below = home.split("/")
+        if top not in (GROUPS if below else TOP_LIBRARIES):
+            yield f"{home}: a library belongs directly into one of the groups {sorted(GROUPS)}"
+
+
+def check_public(tree):
+    """The headers that are promised to other projects exist, and libs/README.md names their libraries."""
+    owners = {name.split("/include/", 1)[1]: layers.LIBRARY.match(name)[1] for name in tree if is_public_header(name)}
+    listed = [line for line in tree[PUBLIC_HEADERS].splitlines() if not line.startswith("#")]
+    for header in listed:
+        if header not in owners:
+            yield f"{PUBLIC_HEADERS}: the public header {header} is gone; leave a forward to its successor"
+    sentence = tree["libs/README.md"].partition("The public libraries are")[2].partition(".")[0]
+    for library in {owners[header] for header in listed if header in owners} ^ set(re.findall(r"`(\w+)`", sentence)):
+        yield f"libs/README.md and {PUBLIC_HEADERS} disagree on whether {library} is public"
 
 
 def check_pragma(tree):
@@ -267,8 +291,8 @@ def check_length(tree):
             yield f"{name}: {text.count(chr(10))} lines; over {LONGEST} there is a second noun to be found in it"
 
 
-RULES = [check_includes, check_layers, check_pragma, check_test_names, check_registration, check_links, check_named_files, check_named_code,
-         check_loops, check_markers, check_paths, check_length]
+RULES = [check_includes, check_layers, check_places, check_public, check_pragma, check_test_names, check_registration, check_links,
+         check_named_files, check_named_code, check_loops, check_markers, check_paths, check_length]
 
 
 def all_problems(tree):
@@ -290,8 +314,14 @@ def self_test():
         "libs/server/member/include/etcdpp/member/member.h": "#pragma once\n",
         "libs/server/peering/include/etcdpp/peering/p.h": "#pragma once\n#include <etcdpp/member/member.h>\n",
         "libs/wal/src/wal.cc": "void Wal::sync() { step(); }\n",
+        PUBLIC_HEADERS: "# A comment.\netcdpp/mvcc/a.h\n",
+        "libs/README.md": "The public libraries are `mvcc`. `member` is not.\n",
     }
     offences = {
+        "libs/bolt: a library belongs": ("libs/bolt/src/a.cc", "\n"),
+        "libs/wal/bolt: a library belongs": ("libs/wal/bolt/src/a.cc", "\n"),
+        "etcdpp/mvcc/b.h is gone": (PUBLIC_HEADERS, "etcdpp/mvcc/a.h\netcdpp/mvcc/b.h\n"),
+        "whether member is public": (PUBLIC_HEADERS, "etcdpp/mvcc/a.h\netcdpp/member/member.h\n"),
         "room raft may not include": ("libs/raft/src/a.cc", "#include <etcdpp/wal/wal.h>\n"),
         "may not include etcdpp/server": ("libs/mvcc/src/b.cc", "#include <etcdpp/server/s.h>\n"),
         "is not in the list of rooms": ("libs/misc/src/a.cc", "\n"),

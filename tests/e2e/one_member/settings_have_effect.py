@@ -13,7 +13,7 @@ from member import check, check_equal
 from robustness import WORK, Server, run
 
 LIBS = pathlib.Path(__file__).resolve().parents[3] / "libs"
-CONFIG = LIBS / "config"
+CONFIG = LIBS / "foundation/config"
 # For each setting that nothing reads: a value that asks for an effect.
 WARNED = {
     "--initial-election-tick-advance": "true",

@@ -13,7 +13,7 @@ from profile_origin import mismatches, record  # noqa: E402
 
 with tempfile.TemporaryDirectory() as folder:
     root = Path(folder)
-    for name in ("package", "libs/wal"):
+    for name in ("package", "libs/wal", "libs/storage/bolt"):
         shutil.copytree(Path(ROOT, name), root / name)
     record(root, "12.2.0")
     (root / "libs/wal/src/new_test.cc").write_text("int tested;\n")
@@ -23,4 +23,8 @@ with tempfile.TemporaryDirectory() as folder:
     (root / "libs/wal/src/new.cc").write_text("int added;\n")
     (said,) = mismatches(root, "12.2.0")
     check("a changed library is named", "stale in 1 of" in said and ": libs/wal." in said, said)
+    record(root, "12.2.0")
+    (root / "libs/storage").rename(root / "libs/files")
+    (said,) = mismatches(root, "12.2.0")
+    check("a moved library is named", "stale in 1 of" in said and ": libs/bolt." in said, said)
 end()
