@@ -2,8 +2,6 @@
 
 #include <functional>
 
-#include <google/protobuf/arena.h>
-
 #include <etcdpp/base/bytes.h>
 #include <etcdpp/base/result.h>
 
@@ -17,7 +15,7 @@ namespace etcdpp::server {
 /// that Go's protobuf decodes (proto/foreign_message.h), including unknown fields of any depth, and 5,000 nested
 /// transactions, which an etcd with a large --max-txn-ops may commit.
 ///
-/// Threads: one at a time. Memory: an arena, which is released if it exceeds 256 KiB.
+/// Threads: one at a time. Memory: none is kept between calls.
 class EntryDecoder {
  public:
   using Use = std::function<void(const etcdserverpb::InternalRaftRequest&)>;
@@ -33,8 +31,6 @@ class EntryDecoder {
 
  private:
   base::Result<> decode_unusual(base::BytesView data, const Use& use);
-
-  google::protobuf::Arena arena_;
 };
 
 }  // namespace etcdpp::server
