@@ -26,7 +26,7 @@ struct Span {
   std::optional<std::uint64_t> low, high;
 };
 
-// The search within one page.
+// The search within one page. With a plain binary search, a get of scattered keys takes about a tenth more CPU.
 class NodeSearch {
  public:
   NodeSearch(const PageView& page, base::BytesView wanted)
