@@ -1,6 +1,5 @@
 #include <etcdpp/mvcc/row_prefetch.h>
 
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -15,9 +14,6 @@ constexpr std::size_t kMaxRowsInGroup = 8;
 /// A group that takes longer than this, plus a nanosecond for each byte, has probably come from the disk.
 constexpr std::chrono::microseconds kMaxCachedReadTime{100};
 constexpr std::size_t kMaxPrefetchedRows = 128;
-/// A fast disk answers long before any timer, so a list first waits for it a few times. That is as long as a slice.
-constexpr int kShortWaits = 3;
-constexpr std::chrono::microseconds kShortWait{50};
 /// After this time, a missing row is read all the same. A page that the disk cannot deliver never arrives.
 constexpr std::chrono::milliseconds kMaxPrefetchWait{100};
 
@@ -35,10 +31,6 @@ void RowPrefetch::request(const RangeReader& reader, const NextRows& next_rows) 
   const std::vector<base::BytesView> views(keys.begin(), keys.end());
   in_memory_ = reader.transaction().request_rows(views);
   has_missed_ |= in_memory_ < keys.size();
-  for (int i = 0; i < kShortWaits && in_memory_ == 0 && has_missed_ && !waits_since_; ++i) {
-    std::this_thread::sleep_for(kShortWait);
-    in_memory_ = reader.transaction().request_rows(views);
-  }
   if (!has_missed_ || keys.empty()) in_memory_ = kAll;
   if (in_memory_ > 0) return waits_since_.reset();
   const Clock::time_point now = Clock::now();

@@ -74,6 +74,7 @@ std::expected<std::size_t, net::Status> RowProducer::produce(char* out, std::siz
     made += n;
   }
   made_ += made;
+  if (made > 0) tries_without_rows_ = 0;
   return made;
 }
 
@@ -117,7 +118,11 @@ void RowProducer::read_ahead() {
   later(&RowProducer::read_ahead);
 }
 
-void RowProducer::await_disk() { call_.arm(disk_alarm_, call_.executor().now() + mvcc::RowPrefetch::kRetryAfter); }
+void RowProducer::await_disk() {
+  // A fast disk answers long before any timer, so the first tries come in the next turns.
+  if (++tries_without_rows_ <= kTriesAtOnce) return resume();
+  call_.arm(disk_alarm_, call_.executor().now() + mvcc::RowPrefetch::kRetryAfter);
+}
 
 void RowProducer::arm() {
   if (pinned_ == Pinned::kUnwelcome) return call_.arm(alarm_, call_.executor().now() + kLook);

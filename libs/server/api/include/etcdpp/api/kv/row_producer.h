@@ -73,6 +73,7 @@ class RowProducer : public net::MessageProducer {
   /// The size of the first slices, because many clients may ask and never read.
   static constexpr std::size_t kBytesPerFirstSlice = 16 * 1024;
   static constexpr std::size_t kMuch = 256 * 1024;
+  static constexpr unsigned kTriesAtOnce = 4;
 
   struct Alarm final : net::Timer {
     Alarm(RowProducer& watched, void (RowProducer::*when_due)()) : producer(watched), step(when_due) {}
@@ -111,6 +112,7 @@ class RowProducer : public net::MessageProducer {
   Pinned pinned_ = Pinned::kQuietly;
   std::int64_t rows_bytes_left_;  // the bytes that were not read yet
   std::size_t made_ = 0;
+  unsigned tries_without_rows_ = 0;
   std::string bytes_;
   std::size_t taken_ = 0;
   std::string tail_;
