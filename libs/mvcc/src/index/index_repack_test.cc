@@ -61,10 +61,10 @@ class RepackedIndex {
 };
 
 TEST_CASE("index memory: compacting a long history in steps returns it") {
-  constexpr std::int64_t kKeys = 1'500, kRounds = 120;
-  RepackedIndex index(kKeys, 5);
-  for (std::int64_t i = 0; i < kKeys * kRounds; ++i) index.change(i % kKeys, false);
-  for (std::int64_t round = 1; round <= kRounds; ++round) index.compact(1 + round * kKeys);
+  constexpr std::int64_t kKeyCount = 1'500, kRounds = 120;
+  RepackedIndex index(kKeyCount, 5);
+  for (std::int64_t i = 0; i < kKeyCount * kRounds; ++i) index.change(i % kKeyCount, false);
+  for (std::int64_t round = 1; round <= kRounds; ++round) index.compact(1 + round * kKeyCount);
   index.check_against_restart();
 }
 
@@ -79,21 +79,21 @@ TEST_CASE("index memory: it follows the live data after any order of writes, del
   for (std::uint64_t seed = 1; seed <= 6; ++seed) {
     CAPTURE(seed);
     base::Random random(seed);
-    constexpr std::size_t kKeys = 20'000;
-    RepackedIndex index(kKeys, 500 + random.below(1'400));
+    constexpr std::size_t kKeyCount = 20'000;
+    RepackedIndex index(kKeyCount, 500 + random.below(1'400));
     std::int64_t compacted = 1;
     for (int round = 0; round < 2; ++round) {
-      for (std::size_t i = 0; i < 2 * kKeys; ++i) index.change(random.below(i % 4 == 0 ? 200 : kKeys), false);
+      for (std::size_t i = 0; i < 2 * kKeyCount; ++i) index.change(random.below(i % 4 == 0 ? 200 : kKeyCount), false);
       // The survivors are spread over all slabs.
       const std::uint64_t survives_one_in = 2 + random.below(20);
-      for (std::size_t i = 0; i < kKeys; ++i)
+      for (std::size_t i = 0; i < kKeyCount; ++i)
         if (!random.one_in(survives_one_in)) index.change(i, true);
       for (const std::int64_t last = index.revision(); compacted < last;) {
-        compacted = std::min(last, compacted + 1 + static_cast<std::int64_t>(random.below(kKeys)));
+        compacted = std::min(last, compacted + 1 + static_cast<std::int64_t>(random.below(kKeyCount)));
         index.compact(compacted);
         for (std::uint64_t slices = random.below(60); slices > 0; --slices) {
-          index.repack(random.below(300), random.below(kKeys));
-          index.change(random.below(kKeys), random.one_in(3));
+          index.repack(random.below(300), random.below(kKeyCount));
+          index.change(random.below(kKeyCount), random.one_in(3));
         }
       }
       index.check_against_restart();

@@ -52,10 +52,11 @@ class MissingPages {
   bool full() const { return units_.size() >= std::min(kMaxRequestedUnits, kMaxRequestedBytes / unit_); }
 
   void request() const {
+    const std::uint64_t max_count = base::ReadAhead::kBlockBytes / unit_;
     for (auto unit = units_.begin(); unit != units_.end();) {
       const std::uint64_t first = *unit;
       std::uint64_t count = 1;
-      while (++unit != units_.end() && *unit == first + count && count * unit_ < base::ReadAhead::kBlockBytes) ++count;
+      for (++unit; unit != units_.end() && *unit == first + count && count < max_count; ++unit) ++count;
       ::madvise(address(first * unit_), count * unit_, MADV_WILLNEED);
     }
   }

@@ -22,6 +22,7 @@ TEST_CASE("request_rows: rows of all sizes arrive from the disk without being re
 
   // The last of these rows does not exist, which only its read reports.
   std::vector<std::string> keys;
+  keys.reserve(last + 1);
   for (std::uint64_t i = 0; i < last; ++i) keys.push_back(row_key(1 + i * 67 % last));
   keys.push_back(row_key(last + 1));
   const std::vector<base::BytesView> views(keys.begin(), keys.end());
