@@ -6,6 +6,7 @@ usage: cold_lists.py <etcdppctl> <etcdppd>
 """
 
 import contextlib
+import json
 import random
 import tempfile
 from pathlib import Path
@@ -64,6 +65,22 @@ def check_cold_reads(member, disk):
         _, requests, size = cold(lambda m=method: send(member, f"/v3/maintenance/{m}", {}).getresponse().read())
         check(f"{method} reads the file once", file_bytes / 2 < size < 1.5 * file_bytes, (size, file_bytes))
         check(f"{method} makes large requests", size / requests > 42_000, (size, requests))
+
+    def stream():
+        return member.ctl("get", "k", "--prefix", "--stream", "--print-value-only")
+
+    code, values = cold(stream)[0]
+    check("a stream is the same from memory", code == 0 and len(values) > KEYS and (code, values) == stream())
+
+    def list_beside_compaction():
+        connection = send(member, "/v3/kv/range", ALL)
+        revision = member.call("/v3/kv/put", {"key": encoded("z")})["header"]["revision"]
+        member.call("/v3/kv/compaction", {"revision": revision})
+        return without_header(json.load(connection.getresponse()))
+
+    answer = cold(list_beside_compaction)[0]
+    same = answer == without_header(member.call("/v3/kv/range", ALL))
+    check("a list goes on beside a compaction", same, answer.get("message"))
 
 
 try:
