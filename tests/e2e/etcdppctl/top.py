@@ -90,7 +90,12 @@ def main():
             shown = live.seen.split(b"\x1b[H")[-2]
             widths = [len(re.sub(rb"\x1b\[\??\d*\w", b"", line)) for line in re.split(rb"\r+\n", shown)]
             check(f"{what}: the text fits", len(widths) <= 3 and max(widths) <= 20, shown)
-            live.press(b"\x1a")  # Ctrl-Z does nothing
+            # If the terminal saw Ctrl-Z only after its settings were restored, it would discard the command's last output.
+            live.press(b"\x1a")
+            live.read_while(lambda: False)
+            frames = live.seen.count(b"\x1b[H") + 3
+            live.read_while(lambda: live.seen.count(b"\x1b[H") < frames)
+            check(f"{what}: Ctrl-Z does nothing", live.seen.count(b"\x1b[H") >= frames, live.seen)
             how(live)
             finish(live, what, code)
 
