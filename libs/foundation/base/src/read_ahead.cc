@@ -52,7 +52,7 @@ void ReadAhead::enter(std::uint64_t number) {
 
   std::uint64_t ahead = options_.blocks_ahead;
   if (!*fits_ && !block.requested) {
-    // Two neighbours may be chance. The reader gets more when it uses what was requested for it.
+    // Two adjacent reads may be a coincidence, so the full depth follows only when a requested block is read.
     const auto before = blocks_.find(number - 1);
     if (before == blocks_.end() || !before->second.read) return;
     ahead = 1;

@@ -15,7 +15,7 @@
 namespace etcdpp::base {
 namespace {
 
-/// It works inside the directory, because a later command may already have a new one with the same name.
+/// The child enters the directory instead of using its path, which a later command may already have reused.
 [[noreturn]] void run_cleaner(int owner, int directory, const std::string& name) {
   for (const int number : {SIGINT, SIGTERM, SIGHUP}) std::signal(number, SIG_IGN);
   ::setsid();

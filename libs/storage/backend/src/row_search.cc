@@ -143,7 +143,7 @@ class NodeSearch {
   __builtin_prefetch(page + page_size - at * node_size - 1);
 }
 
-// Prefetches a large row, up to the size of a page. The processor does not foresee the three streams of a checksum.
+// Prefetches a large row, up to the size of a page. Its CRC reads three parts at once, which defeats the hardware prefetcher.
 [[gnu::always_inline]] inline void prefetch_large_row(const std::optional<base::BytesView>& stored) {
   constexpr std::size_t kLine = 64, kLeast = 512, kMost = 4096;
   if (!stored || stored->size() <= kLeast) return;

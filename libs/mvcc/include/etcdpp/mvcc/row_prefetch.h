@@ -14,7 +14,7 @@ class RangeReader;
 
 /// Lets a list wait for the disk without blocking its thread, and has its next rows read from the disk meanwhile.
 ///
-/// It costs a system call to learn whether a page is in memory, so a list first takes its rows to be there. If a few
+/// It costs a system call to learn whether a page is in memory, so a list first assumes that its rows are. If a few
 /// rows took as long as a read from a disk, it checks the next ones. If one of these is missing, it checks all further
 /// rows.
 ///

@@ -270,7 +270,7 @@ class TreeIndex {
   /// publish, reclaim, and call it again. In the end, the index takes at most 4/3 of what it uses, plus 6 MiB.
   bool repack(std::size_t budget);
 
-  // For programs from the time when the index could move to disk. It lends no regions.
+  // These do nothing. They remain so that programs which call them still compile.
   [[deprecated("the index stays in memory")]] std::vector<std::span<char>> lend_memory() { return {}; }
   [[deprecated("the index stays in memory")]] void take_memory_back(std::size_t /*remapped*/) {}
 

@@ -122,7 +122,7 @@ HeldMemory& ThreadState::unread_streams(const Limits& limits) {
 
 OutBuffer& ThreadState::out_buffer(const Limits& limits) {
   if (!out_buffer_) out_buffer_ = std::make_unique<OutBuffer>(limits.connection_send_buffer);
-  // The kernel passes up to 64 KB, headers included, through TCP as one packet. A few bytes more would cost a second.
+  // The kernel passes up to 64 KB, headers included, through TCP as one packet. A larger write needs two packets.
   constexpr std::size_t kOnePacket = 62 * 1024;
   out_buffer_->set_soft_limit(std::min({limits.connection_send_buffer, bytes_for_each(), kOnePacket}));
   return *out_buffer_;

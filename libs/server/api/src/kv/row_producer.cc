@@ -119,7 +119,7 @@ void RowProducer::read_ahead() {
 }
 
 void RowProducer::await_disk() {
-  // A fast disk answers long before any timer, so the first tries come in the next turns.
+  // A fast disk answers long before a timer fires, so the first retries run in the next turns of the event loop.
   if (++tries_without_rows_ <= kTriesAtOnce) return resume();
   call_.arm(disk_alarm_, call_.executor().now() + mvcc::RowPrefetch::kRetryAfter);
 }

@@ -9,7 +9,7 @@
 namespace etcdpp::base {
 
 /// Asks the system for the parts of a file that its reader is about to need, so that the reader runs at the disk's
-/// bandwidth. The kernel does that only for consecutive reads, and a walk through a tree does not look like one.
+/// bandwidth. The kernel's own readahead needs sequential reads, but a walk through a B-tree jumps around.
 ///
 /// The reader reports each read before it is made. If the file fits into memory, each block is requested once, together
 /// with the blocks after it, so the order of the reads does not matter. In a larger file, that could evict pages before
@@ -27,7 +27,7 @@ class ReadAhead {
     std::uint64_t after_bytes = 0;
     /// The number of blocks beyond the current one. A sync of the WAL may have to wait for all of them.
     std::uint64_t blocks_ahead = 0;
-    /// It is asked once.
+    /// Whether the page cache can keep the whole file. The answer is kept until reset().
     std::function<bool()> fits_in_memory{};
     /// Begins to read the block at `offset` into the page cache.
     std::function<void(std::uint64_t offset)> request{};

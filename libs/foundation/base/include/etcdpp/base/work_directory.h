@@ -15,8 +15,8 @@ namespace etcdpp::base {
 /// How the names of this process's working files in TMPDIR begin, for example "/tmp/etcdppctl-1234".
 std::string temporary_stem(std::string_view program);
 
-/// A TemporaryDirectory for a tool's working copies, which may be decrypted. A child process removes it if this process
-/// dies, even by SIGKILL. The child removes the entries in the reverse order of their names.
+/// A temporary directory for a tool's working files, which may contain decrypted data. A child process removes it even
+/// if this process dies by SIGKILL. The child removes the entries in the reverse order of their names.
 class WorkDirectory {
  public:
   static Result<std::unique_ptr<WorkDirectory>> create(const std::string& stem, std::string_view suffix);

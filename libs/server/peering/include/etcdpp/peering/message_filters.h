@@ -9,13 +9,13 @@
 
 namespace etcdpp::server {
 
-/// Stands between Raft and the other members. Raft repeats the messages that it drops.
+/// Decides which Raft messages pass between this member and the others. A drop is safe, because Raft retries.
 ///
 /// Threads: admits_outgoing() runs in any, and the rest in the I/O thread of the peer port.
 class MessageFilter {
  public:
   virtual ~MessageFilter() = default;
-  /// The filter may change the message. If it returns false, it may also keep it.
+  /// The filter may change the message. If it returns false, it may also store the message to deliver it later.
   virtual bool admits_incoming(raft::Message& message) = 0;
   virtual bool admits_outgoing(const raft::Message& /*message*/) { return true; }
   /// Whether the database that follows this MsgSnap may arrive. The sender gets the error.

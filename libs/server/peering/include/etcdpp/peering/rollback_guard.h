@@ -50,8 +50,8 @@ class RollbackGuard final : public MessageFilter {
   base::Result<> admit_snapshot(raft::Message& /*message*/) override {
     return start_ ? base::Error(transport::Errc::kOverloaded) : base::Result<>();
   }
-  /// A wiped member that reaches no peer bootstraps again with its initial ID, which an earlier replacement may have
-  /// removed. So if this directory has never taken part in the cluster, the guard reports a rollback instead.
+  /// A member with an emptied directory takes its first ID again if it reaches no peer. The cluster may have removed
+  /// that ID long ago. So if this directory has never been used in the cluster, a removal counts as a rollback.
   bool admits_removal() override;
 
  private:

@@ -14,7 +14,7 @@
 namespace etcdpp::server {
 
 /// Memory with a limit that several users share. A user that can work without it calls take(). Any other one calls
-/// acquire(), and waits in order of arrival; if it needs more than the whole budget, it gets the budget alone.
+/// acquire(), and waits its turn. A request for more than the whole budget is granted when nobody else holds any.
 ///
 /// A sorted list is held until its client has taken it. A client could block the others by not reading. So the holder
 /// of a share checks from time to time whether others are waiting (wanted()), and then gives up a list that hardly
