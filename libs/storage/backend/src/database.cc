@@ -16,8 +16,6 @@ namespace etcdpp::backend {
 
 namespace {
 
-constexpr std::uint8_t kKeyByte = static_cast<std::uint8_t>(Bucket::kKey);
-
 // `where` points to a part of the row in the memory map.
 base::Error bad_row(const Environment& environment, std::string_view tree, base::BytesView key, const void* where) {
   return base::Error(Errc::kCorrupt,

@@ -28,6 +28,8 @@ inline constexpr std::size_t kLongestPlainKey = 480;
 inline constexpr std::uint64_t kRowOverhead = 16;
 /// In checksums, this byte stands for the tree `own`.
 inline constexpr std::uint8_t kOwnTree = 0;
+/// The same for the tree `key`.
+inline constexpr std::uint8_t kKeyByte = static_cast<std::uint8_t>(Bucket::kKey);
 
 inline std::uint64_t live_size(std::size_t key_size, std::size_t value_size) { return key_size + value_size + kRowOverhead; }
 

@@ -9,7 +9,6 @@ namespace etcdpp::backend {
 
 namespace {
 
-constexpr std::uint8_t kKeyBucketByte = static_cast<std::uint8_t>(Bucket::kKey);
 // The size of the value that fits into one page of its own.
 constexpr std::size_t kPageRoom = 4096 - 16;
 // A smaller value on a page of its own would waste more than a sixth of the page.
@@ -22,7 +21,7 @@ constexpr std::size_t kMostReserved = 1u << 20;
 
 // The part of a stored row before its trailer.
 std::optional<base::BytesView> plain(base::BytesView key, base::BytesView stored, RowFormat format, bool verify) {
-  if (verify) return verified(kKeyBucketByte, key, stored, format);
+  if (verify) return verified(kKeyByte, key, stored, format);
   if (format_of(stored) != format) return std::nullopt;
   return stored.substr(0, stored.size() - kTrailerSize);
 }
