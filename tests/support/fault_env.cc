@@ -17,6 +17,8 @@ using Page = std::array<char, kPageSize>;
 
 Error failure(std::errc code, const std::string& where) { return Error(std::make_error_code(code), where); }
 
+}  // namespace
+
 // A sparse file; pages are shared between images until one of them is written.
 struct Image {
   std::map<std::uint64_t, std::shared_ptr<Page>> pages;
@@ -76,8 +78,6 @@ struct Change {
   bool shrinks = false;
   bool lost = false;  // its sync failed
 };
-
-}  // namespace
 
 struct FaultEnv::Node {
   bool is_directory = false;

@@ -689,6 +689,28 @@ TEST_CASE("grpc: draining lets open calls end, refuses new ones and closes") {
   CHECK(again);
 }
 
+TEST_CASE("listener: the address is free when stop() returns, even if its thread is slow to finish the turn") {
+  const std::string path = std::filesystem::temp_directory_path() / ("etcdpp-net-test-" + base::hex(base::random_seed()) + ":1");
+  for (const bool unix_socket : {false, true}) {
+    std::atomic<bool> turn_ends = false;
+    TestServer server(1);
+    server.io[0].on_batch_end([] { std::this_thread::sleep_for(30ms); });
+    server.io[0].on_write_phase([&] {
+      turn_ends = true;
+      std::this_thread::sleep_for(30ms);
+    });
+    server.start(unix_socket ? "unix://" + path : "http://127.0.0.1:0");
+    const std::string url = (unix_socket ? "unix://" : "http://") + server.listener->address();
+    // The next turn can then take all the tasks of stop().
+    REQUIRE(eventually([&] { return turn_ends.load(); }));
+    server.listener->stop({});
+    const auto again = Listener::open(url, server.io, {}, {}, base::null_logger());
+    REQUIRE_MESSAGE(again, again.error().message());
+    server.stop();
+    if (unix_socket) CHECK(std::filesystem::exists(path));
+  }
+}
+
 TEST_CASE("listener: unix sockets, ports in use, bad addresses and the limit of connections") {
   TestServer server(2);
   server.grpc.unary("/t.T/Echo", echo);

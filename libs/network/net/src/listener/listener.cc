@@ -110,15 +110,13 @@ base::Result<int> bind_socket(ListenUrl url, std::string_view text, bool reuse_p
   return bind_address(url, text, reuse_port);
 }
 
+}  // namespace
+
 /// Accepts connections in one I/O thread, and distributes the sockets.
 class Acceptor final : public FdHandler, private Timer {
  public:
   Acceptor(std::shared_ptr<ListenerCore> core, IoThread& io, int fd) : core_(std::move(core)), io_(io), fd_(fd) {}
-  ~Acceptor() override {
-    Timer::cancel();
-    ::close(fd_);
-    if (core_->unix_socket) ::unlink(core_->address.c_str());
-  }
+  ~Acceptor() override { close(); }
 
   IoThread& io() { return io_; }
 
@@ -127,9 +125,13 @@ class Acceptor final : public FdHandler, private Timer {
     watching_ = true;
     io_.add_fd(fd_, EPOLLIN, *this);
   }
+  /// Frees the address at once, because the owner may bind it again before this object is destroyed.
   void close() {
+    if (std::exchange(closed_, true)) return;
     pause();
-    closed_ = true;
+    Timer::cancel();
+    ::close(fd_);
+    if (core_->unix_socket) ::unlink(core_->address.c_str());
   }
 
   void on_ready(std::uint32_t) override {
@@ -204,8 +206,6 @@ class Acceptor final : public FdHandler, private Timer {
   bool watching_ = false;
   bool closed_ = false;
 };
-
-}  // namespace
 
 struct Listener::Core {
   std::shared_ptr<ListenerCore> shared;

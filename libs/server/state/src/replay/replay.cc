@@ -20,6 +20,8 @@ namespace {
 /// The ids of the working database. The state that is saved does not contain them.
 constexpr std::uint64_t kReplayId = 1;
 
+}  // namespace
+
 /// Nobody waits for what the apply loop tells raft.
 class NoRaft final : public RaftPort {
  public:
@@ -27,8 +29,6 @@ class NoRaft final : public RaftPort {
   void apply_done(std::vector<raft::Message>) override {}
   void answer_later(Waiter, base::Result<ResponseMessage>) override {}
 };
-
-}  // namespace
 
 /// What an apply loop needs around itself, in the order of the dependencies.
 class Replay::State {
