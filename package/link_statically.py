@@ -15,6 +15,8 @@ SHARED = re.compile(r"(?:.*/)?(lib[^/]+?)\.so(\.[\d.]+)?")
 LEFT_OUT = {"libc", "libm", "libstdc++", "libgcc_s", "libfmt"}
 # glibc warns that these functions load its modules. static/isolation.cc sees to it that they do not.
 EXPECTED_WARNING = re.compile(r".*: in function `.*':\n.*Using '\w+' in statically linked applications requires .*\n")
+# Newer linkers add this for each of those warnings, on the standard output.
+EXPECTED_NOTE = re.compile(r".*: note: the message above does not take linker garbage collection into account\n")
 
 
 def find(compiler: list[str], name: str) -> str:
@@ -44,7 +46,8 @@ def main(compiler: str, *arguments: str) -> int:
     archives = [*dict.fromkeys(static), *(find(searcher, f"{name}.a") for name in names if name not in LEFT_OUT)]
     others = [word for word in arguments if word not in shared + static]
     command = [compiler, *others, "-Wl,--start-group", *archives, "-Wl,--end-group"]
-    done = subprocess.run(command, stderr=subprocess.PIPE, text=True, check=False)
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    sys.stdout.write(EXPECTED_NOTE.sub("", done.stdout))
     sys.stderr.write(EXPECTED_WARNING.sub("", done.stderr))
     return done.returncode
 

@@ -255,7 +255,7 @@ TEST_CASE("wal: a full segment is followed by one that repeats checksum, owner a
   const auto purged = wal::purge_segments(env, kDir, 1);
   REQUIRE(purged);
   CHECK(*purged > 0);
-  CHECK((*first)->size() == 0u);  // its blocks were freed in pieces; this disk does not know who reads
+  CHECK((*first)->size().value() == 0u);  // its blocks were freed in pieces; this disk does not know who reads
   CHECK(wal::list_segments(env, kDir)->size() == opened.wal->locked_segments());
   opened.wal.reset();
   opened = open(env, options);

@@ -122,7 +122,7 @@ TEST_CASE("env: a file that is removed in pieces stays whole for those who have 
   std::filesystem::create_hard_link(path, path + ".link");
   CHECK(remove_in_pieces(env, path));
   CHECK(!env.exists(path));
-  CHECK((*file)->size() == (9u << 20) + 5);  // this test has it open
+  CHECK((*file)->size().value() == (9u << 20) + 5);  // this test has it open
   const auto linked = env.open(path + ".link", OpenMode::kReadWrite);
   REQUIRE(linked);
   CHECK((*file)->needed_by_others());
