@@ -22,3 +22,4 @@ add_program(50dbe86_member 50dbe86/member.cc etcdpp::raft etcdpp::mvcc etcdpp::n
 add_program(065711e_files 065711e/files.cc etcdpp::wal etcdpp::proto etcdpp::bolt)
 add_program(ce56b59d_services ce56b59d/services.cc etcdpp::mvcc etcdpp::lease etcdpp::transport etcdpp::net)
 add_program(9df2d3d9_inspection 9df2d3d9/inspection.cc etcdpp::wal etcdpp::raft etcdpp::backend etcdpp::net)
+add_program(017af2f4_spans 017af2f4/spans.cc etcdpp::wal etcdpp::mvcc etcdpp::transport)
