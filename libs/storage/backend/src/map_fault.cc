@@ -101,7 +101,10 @@ void tell_alone() {
 }
 
 void on_fault(int signal, siginfo_t* info, void* context) {
-  if (probing) ::siglongjmp(*probing, 1);
+  if (probing) {
+    ::pthread_sigmask(SIG_SETMASK, &static_cast<const ucontext_t*>(context)->uc_sigmask, nullptr);
+    ::siglongjmp(*probing, 1);
+  }
   const char* at = static_cast<const char*>(info->si_addr);
   const char* name = signal == SIGBUS ? "SIGBUS" : "SIGSEGV";
   for (Slot& slot : slots) {
@@ -130,13 +133,13 @@ void install_map_fault_handler(const MapFaultHandler& wanted) {
   handler = wanted;
   struct sigaction action = {};
   action.sa_sigaction = on_fault;
-  action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_NODEFER;
+  action.sa_flags = SA_SIGINFO | SA_ONSTACK;
   sigemptyset(&action.sa_mask);
   ::sigaction(SIGBUS, &action, &before_bus);
   ::sigaction(SIGSEGV, &action, &before_segv);
 }
 
-// The signal mask need not be saved, because of SA_NODEFER.
+// Saving the signal mask would cost a system call, so on_fault() restores it.
 bool can_be_read(const char* at) {
   sigjmp_buf back;
   if (sigsetjmp(back, 0) != 0) {
