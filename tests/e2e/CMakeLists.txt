@@ -16,6 +16,9 @@ set_property(TEST etcdppctl_e2e readme_session cluster_view bad_calls bad_flags 
   APPEND PROPERTY LABELS basic quick)
 set_property(TEST first_hour tls_client restored_cluster APPEND PROPERTY LABELS basic)
 
+add_test(NAME replace_ports COMMAND python3 -B -m doctest "${CMAKE_CURRENT_SOURCE_DIR}/support/ports.py")
+set_tests_properties(replace_ports PROPERTIES LABELS e2e)
+
 # The build fetches MinIO, so that no test has to wait for it.
 add_test(NAME minio_fetched COMMAND python3 "${CMAKE_CURRENT_SOURCE_DIR}/support/buckets.py")
 set_tests_properties(minio_fetched PROPERTIES

@@ -23,13 +23,14 @@ import time
 from etcd_tools import etcd_tools
 from folders import work_folder
 from member import ENV, check, check_equal, end, free_port, read, wait_until
+from ports import replace_ports
 from repairing import VALUE, database, spoil
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
 PAGES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "operations")
 WORK = work_folder()
 NETWORK = f"127.{os.getpid() % 250 + 1}.{os.getpid() // 250 % 250}."
-PORTS = {port: f":{free_port()}" for port in (":2379", ":2380", ":2390")}
+PORTS = {port: free_port() for port in (2379, 2380, 2390)}
 ID = re.compile(r"\b[0-9a-f]{16}\b")
 PRELUDE = """
 chown() { test "$1 $2" = "-R etcd:"; }
@@ -41,10 +42,7 @@ DIAGNOSES = ("etcdppctl status", "mvccdump verify", "waldump --verify")
 
 def here(text):
     """With the addresses and ports of this test."""
-    text = text.replace("10.0.0.", NETWORK)
-    for port, free in PORTS.items():
-        text = text.replace(port, free)
-    return text
+    return replace_ports(text.replace("10.0.0.", NETWORK), PORTS)
 
 
 def sections(page):
@@ -259,7 +257,7 @@ def running_and_replacing(settings):
         check_equal("commands to move a member", network.play(moving), 6)
         check_equal("the members at the end", sorted(line.split(", ")[2] for line in network.run(None, "etcdppctl member list").splitlines()), ["m2", "m3", "m4"])
         check_equal("commands to change an address", network.play(members["Changing the address of a member"]), 5)
-        moved = f"{NETWORK}2{PORTS[':2390']}"
+        moved = f"{NETWORK}2:{PORTS[2390]}"
         check("the member listens there", socket.create_connection(moved.split(":"), 5).close() is None)
         wait_until("the others connect to it there", lambda: re.search(r'"updated member"(.*\n)+.*"stream-reader-type"', read(network.machines["m3"].log)), PATIENCE)
         check("everything is there", "meanwhile" in network.run(None, "etcdppctl get written"))

@@ -18,6 +18,7 @@ import sys
 import tempfile
 
 from member import ENV, Member, check, check_equal, end, free_port
+from ports import replace_ports
 
 CTL, SERVER = sys.argv[1], sys.argv[2]
 ETCDCTL = sys.argv[sys.argv.index("--record") + 1] if "--record" in sys.argv else None
@@ -457,8 +458,8 @@ class Program:
 
     def plain(self, output):
         """Without what differs from member to member, and without help: its wording is each program's own."""
-        text = output.decode(errors="replace").replace(str(self.member.port), "LIVE").replace(str(self.dead), "DEAD")
-        text = re.sub(r"\b[0-9a-f]{15,16}\b|\b\d{15,20}\b", "ID", text).replace(str(self.member.peer_port), "PEER")
+        text = replace_ports(output.decode(errors="replace"), {self.member.port: "LIVE", self.dead: "DEAD", self.member.peer_port: "PEER"})
+        text = re.sub(r"\b[0-9a-f]{15,16}\b|\b\d{15,20}\b", "ID", text)
         text = re.sub(r"\btook( =)? \S+", "took T", text)
         # Leases with the shortest time to live may be gone by now, or not.
         text = re.sub(r"^found \d+ leases\n(ID\n)*", "found LEASES\n", text, flags=re.M)

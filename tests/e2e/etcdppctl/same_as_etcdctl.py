@@ -24,6 +24,7 @@ from etcd_tools import etcd_tools
 from etcdctl_lines import GROUPS
 from frames import varint
 from member import ENV, Member, check, end, free_port
+from ports import replace_ports
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 SHOW = "--show" in sys.argv
@@ -103,11 +104,13 @@ class Pair:
         text = output.decode(errors="backslashreplace")
         for lease in self.leases:
             text = text.replace(f"{lease:x}", "LEASE").replace(str(lease), "LEASE")
-        text = text.replace(self.folder, "FOLDER").replace(str(self.member.port), "LIVE").replace(str(DEAD), "DEAD")
+        text = text.replace(self.folder, "FOLDER")
         if is_help(text):
             return text
         for pattern, word in CHANGING:
             text = re.sub(pattern, word, text)
+        # After the sizes, because in JSON they follow a colon too.
+        text = replace_ports(text, {self.member.port: "LIVE", DEAD: "DEAD"})
         # etcd lists the keys of a lease in any order.
         return re.sub(KEYS_OF_LEASE, lambda keys: " ".join(sorted(re.split("[ ,\n*]", keys[0]))), text)
 

@@ -18,6 +18,7 @@ import urllib.request
 import member
 from folders import work_folder
 from member import Member, check, check_equal, free_port, run_timed
+from ports import replace_ports
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
 REPOSITORY = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..")
@@ -113,7 +114,7 @@ def configuration_file():
     client, peer = free_port(), free_port()
     path = os.path.join(WORK, "etcdppd.conf.yml")
     with open(path, "w") as f:
-        f.write(sample.replace(":2379", f":{client}").replace(":2380", f":{peer}").replace("data-dir:", f"data-dir: {WORK}/configured"))
+        f.write(replace_ports(sample, {2379: client, 2380: peer}).replace("data-dir:", f"data-dir: {WORK}/configured"))
     # Features that are off may be set up, as in etcd's own sample.
     for change in [{}, {"enable-pprof: false": "enable-pprof: true", "discovery-fallback: exit": "discovery-fallback: 'proxy'", "log-level: info": "log-level: debug"}]:
         for old, new in change.items():
