@@ -119,6 +119,7 @@ etcdpp_add_test(net_test
     src/loop/timer_wheel_test.cc
     src/http1/clean_path_test.cc
     src/http2/guards_test.cc
+    src/listener/listener_test.cc
   DEPS etcdpp::net PkgConfig::nghttp2)
 
 etcdpp_add_test(net_tls_test
