@@ -52,7 +52,7 @@ void ReadAhead::enter(std::uint64_t number) {
 
   std::uint64_t ahead = options_.blocks_ahead;
   if (!*fits_ && !block.requested) {
-    // Two adjacent reads may be a coincidence, so the full depth follows only when a requested block is read.
+    // Two adjacent reads may be a coincidence, so they request only the next block. Reading that one requests more.
     const auto before = blocks_.find(number - 1);
     if (before == blocks_.end() || !before->second.read) return;
     ahead = 1;

@@ -139,7 +139,8 @@ void install_map_fault_handler(const MapFaultHandler& wanted) {
   ::sigaction(SIGSEGV, &action, &before_segv);
 }
 
-// Saving the signal mask would cost a system call, so on_fault() restores it.
+// sigsetjmp() does not save the signal mask here, because that costs a system call. After a fault, on_fault() takes the
+// previous mask from the signal's context.
 bool can_be_read(const char* at) {
   sigjmp_buf back;
   if (sigsetjmp(back, 0) != 0) {

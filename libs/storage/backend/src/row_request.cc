@@ -31,7 +31,7 @@ class MissingPages {
         // The neighbours of a page cost little more than the page, and are likely to be needed too.
         unit_(base::fits_in_memory(file_bytes_) ? base::ReadAhead::kBlockBytes : kernel_page_) {}
 
-  /// Returns whether the row is in memory with all its parts. A corrupt row gives true; reading it fails.
+  /// Returns true if there is nothing to wait for: the whole row is in memory, or it is corrupt and cannot be read.
   bool add_row(base::BytesView row_key) {
     bool whole = true;
     for (base::BytesView from = row_key;;) {
