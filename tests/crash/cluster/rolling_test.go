@@ -38,10 +38,10 @@ func TestRollingReplacements(t *testing.T) {
 			}
 			r.end()
 		})
+		if from.version != "3.7" {
+			continue // A new member of etcd 3.6 cannot join a cluster of version 3.7, not even one of etcd.
+		}
 		t.Run("etcd "+from.version+", new members", func(t *testing.T) {
-			if from.version != "3.7" {
-				t.Skip("a new member of etcd 3.6 cannot join while the members of a cluster have version 3.7, whoever they are")
-			}
 			r := newRolling(t, etcd, from.version)
 			for range r.c.Members {
 				r.replace(r.c.Members[0], ours)

@@ -147,7 +147,7 @@ func number(name string, otherwise int64) int64 {
 func TestRandomScripts(t *testing.T) {
 	runner := os.Getenv("RAFT_TRANSCRIPT")
 	if runner == "" {
-		t.Skip("RAFT_TRANSCRIPT does not name a raft_transcript")
+		t.Skip("SKIPPED: RAFT_TRANSCRIPT does not name a raft_transcript")
 	}
 	first, count := number("RAFTCOMPAT_SEED", 1), number("RAFTCOMPAT_N", 1000)
 	folder := os.Getenv("RAFTCOMPAT_KEEP")
