@@ -54,7 +54,7 @@ def dump(ctl, program, *arguments):
 def settle(browser):
     """Waits until the page has drawn its answers."""
     browser.evaluate("new Promise(drawn => requestAnimationFrame(() => setTimeout(drawn)))")
-    browser.wait_for("document.querySelector('main > *') && !document.querySelector('[aria-busy]')")
+    browser.wait_for("document.querySelector('main > :not(noscript)') && !document.querySelector('[aria-busy]')")
 
 
 def visit(browser, url):
