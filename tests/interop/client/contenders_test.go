@@ -125,10 +125,14 @@ func (a *arena) leader() int {
 	return leader
 }
 
+// restart also waits for the member's client to reconnect. A client that is closed during its handshake causes a warning.
 func (a *arena) restart(member int) {
 	if err := a.members[member].Start(); err != nil {
 		a.Fatal(err)
 	}
+	harness.Retry(func() *clientv3.Client { return a.clients[member] }, func(ctx context.Context, c *clientv3.Client) (any, error) {
+		return c.Get(ctx, lockName, clientv3.WithSerializable())
+	})
 }
 
 func lockByService(ctx context.Context, client *clientv3.Client, lease clientv3.LeaseID) error {
