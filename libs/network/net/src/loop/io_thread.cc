@@ -231,7 +231,8 @@ void IoThreads::start() {
 void IoThreads::stop() {
   for (auto& thread : threads_) {
     thread->stopping_.store(true, std::memory_order_release);
-    thread->post([] {});
+    // A task would not do: a helper may run it while the thread of the loop sleeps on.
+    thread->wake();
   }
   for (std::thread& thread : running_) thread.join();
   running_.clear();

@@ -57,6 +57,19 @@ TEST_CASE("loop seat: a helper is the thread of the loop, writes, and leaves its
   CHECK(fired.wait_for(60s) == std::future_status::ready);
 }
 
+TEST_CASE("loop seat: a stop during the turn of a helper ends the loop") {
+  const base::SystemClock clock;
+  IoThreads threads(1, clock);
+  threads.start();
+  std::future<void> stopped;
+  run_as_helper(threads[0], [&] {
+    stopped = std::async(std::launch::async, [&] { threads.stop(); });
+    std::this_thread::sleep_for(100ms);
+  });
+  CHECK(stopped.wait_for(60s) == std::future_status::ready);
+  threads[0].wake();  // so that a failed test ends too
+}
+
 TEST_CASE("loop seat: a spare thread serves the loop while others are held up") {
   bool calls_spare = false;
   SUBCASE("after a while") {}
