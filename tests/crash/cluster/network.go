@@ -110,7 +110,7 @@ func (d *Door) Open() error {
 	if err != nil {
 		return err
 	}
-	d.open = listener
+	d.open = harness.Unshared(listener)
 	go d.accept(listener)
 	return nil
 }

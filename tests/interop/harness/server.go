@@ -118,7 +118,7 @@ func Listen() (int, net.Listener, error) {
 			claims.Lock()
 			claims.all = append(claims.all, claim)
 			claims.Unlock()
-			return port, l, nil
+			return port, Unshared(l.(*net.TCPListener)), nil
 		}
 		claim.Close()
 	}
