@@ -342,9 +342,9 @@ def force(full, data, end, middle):
     check("forced once: the log is sound", code == 0, text)
 
 
-def salvage(full, data, end):
+def salvage(full, data):
     """A log that is refused, salvaged, beside the database that has applied it: starts."""
-    place = end.place // 2
+    place = data.index(b"v4v4")  # a value, because a changed seal or padding is no damage
     directory = with_log("salvage", full, data[:place] + bytes([data[place] ^ 4]) + data[place + 1:])
     server = Server(directory)
     check("damaged: refused", not server.ready)
@@ -366,7 +366,7 @@ def main():
     ask_waldump(data, end)
     middle = ask_etcdppd(full, young, data, end)
     force(full, data, end, middle)
-    salvage(full, data, end)
+    salvage(full, data)
     end_of_test()
 
 
