@@ -12,14 +12,15 @@ from pathlib import Path
 
 from member import ENV, check, end, free_port, read, wait_until
 from page import pattern, steps
+from ports import replace_ports
 from proxies import READY, Site
 
 PAGE = Path(__file__).parents[3] / "docs/operations/proxies.md"
 PATH = ":".join([*(os.path.dirname(os.path.abspath(program)) for program in sys.argv[1:3]), os.environ["PATH"]])
 
 with Site(sys.argv[2]) as site:
-    ports = {"2379": site.member("member").port, "23790": free_port(), "23791": free_port()}
-    for command, lines in steps(re.sub(r"(?<=:)2379\d?", lambda port: str(ports[port[0]]), read(PAGE))):
+    ports = {2379: site.member("member").port, 23790: free_port(), 23791: free_port()}
+    for command, lines in steps(replace_ports(read(PAGE), ports)):
         shell = {"shell": True, "cwd": site.folder, "env": ENV | {"PATH": PATH}}
         if background := re.fullmatch(r"(etcdppd (\S+) .* 2>(\S+)) &", command):
             log, ready = Path(site.folder, background[3]), READY[background[2]]
