@@ -29,7 +29,7 @@ def free_port(wanted=None):
         try:
             claim.bind(f"\0etcdpp-test-port-{port}")
             probe.bind(("127.0.0.1", port))
-            # A child that another thread forks now has a copy of the probe until its exec. That copy must not block the port.
+            # If another thread starts a program, the child inherits this socket until exec. That must not block the port.
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         except OSError:
             claim.close()

@@ -8,7 +8,7 @@ import (
 	"etcdpp.test/interop/harness"
 )
 
-// The copy stands for that of a child between fork and exec.
+// A child process inherits all descriptors until exec. The test imitates that with a duplicated descriptor.
 func TestClosedPortIsFreeDespiteACopy(t *testing.T) {
 	_, listener, err := harness.Listen()
 	if err != nil {

@@ -109,7 +109,7 @@ class Pair:
             return text
         for pattern, word in CHANGING:
             text = re.sub(pattern, word, text)
-        # After the sizes, because in JSON they follow a colon too.
+        # Ports are replaced last, because a size such as "dbSize":20480 looks like a port.
         text = replace_ports(text, {self.member.port: "LIVE", DEAD: "DEAD"})
         # etcd lists the keys of a lease in any order.
         return re.sub(KEYS_OF_LEASE, lambda keys: " ".join(sorted(re.split("[ ,\n*]", keys[0]))), text)

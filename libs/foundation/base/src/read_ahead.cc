@@ -52,7 +52,7 @@ void ReadAhead::enter(std::uint64_t number) {
 
   std::uint64_t ahead = options_.blocks_ahead;
   if (!*fits_ && !block.requested) {
-    // Two adjacent reads may be a coincidence, so they request only the next block. Reading that one requests more.
+    // Two adjacent reads may be a coincidence, so read ahead by one block. If that is read too, read further.
     const auto before = blocks_.find(number - 1);
     if (before == blocks_.end() || !before->second.read) return;
     ahead = 1;

@@ -231,7 +231,7 @@ void IoThreads::start() {
 void IoThreads::stop() {
   for (auto& thread : threads_) {
     thread->stopping_.store(true, std::memory_order_release);
-    // A task would not do: a helper may run it while the thread of the loop sleeps on.
+    // Posting a task is not enough: another thread may run it in help(), and then the sleeping thread never wakes.
     thread->wake();
   }
   for (std::thread& thread : running_) thread.join();
