@@ -63,9 +63,9 @@ ROOMS["peering"] = ROOMS["member"] | {"member", "net", "transport", "member_tls"
 ROOMS["api"] = ROOMS["peering"] | {"peering", "audit", "credentials", "usage"}
 ROOMS["server"] = ROOMS["api"] | {"api", "gateway", "tracing"}
 
-# What `ls libs` shows: the libraries on the path of a write, and the groups of all others.
-TOP_LIBRARIES = {"raft", "wal", "mvcc", "lease", "transport"}
-GROUPS = {"foundation", "storage", "network", "security", "server", "backup", "tools"}
+# What `ls libs` shows. The libraries of a folder use only those of the same folder, and of earlier ones.
+LAYERS = ["foundation", "raft", "proto", "wal", "lease", "storage", "mvcc", "security", "network", "transport",
+          "backup", "server", "tools"]
 PUBLIC_HEADERS = "tests/tidy/public_headers.txt"
 
 # What a folder must not include, not even through other headers, and why. Tests may.
@@ -80,7 +80,9 @@ FOREIGN = {
     "nghttp2": (r"nghttp2/", ("libs/network/net/src", "tests", "bench")),
     "gRPC": (r"grpc(pp)?/|.*\.grpc\.pb\.h", ("libs/tools/client/src", "tests", "bench")),
     "protobuf": (r"google/protobuf/|.*\.pb\.h",
-                 ("libs/foundation/proto", "libs/security/audit/src", "libs/security/auth", "libs/wal/src", "libs/tools/inspect/src", "libs/network/gateway/src", "libs/network/proxy/src", "libs/tools/client", "tools", "tests", "bench",
+                 ("libs/proto", "libs/security/audit/src", "libs/security/auth", "libs/wal/src",
+                  "libs/tools/inspect/src", "libs/network/gateway/src", "libs/network/proxy/src",
+                  "libs/tools/client", "tools", "tests", "bench",
                   "libs/tools/recovery/src", "libs/server/query", "libs/server/usage/src", "libs/server/state", "libs/server/datadir/src", "libs/server/member", "libs/server/peering", "libs/server/api", "libs/server/server/src")),
     "a JSON library": (r"nlohmann/", ("libs/tools/inspect/src", "libs/foundation/config/src", "libs/tools/kubernetes/src", "libs/tools/console/src", "tools", "tests", "bench",
                                       "libs/security/credentials/src", "libs/network/proxy/src", "libs/storage/repair/src", "libs/server/state/src", "libs/server/peering/src", "libs/server/api/src", "libs/backup/objects/src")),
@@ -169,10 +171,16 @@ def check_layers(tree):
 
 
 def check_places(tree):
-    for home in {found[0] for found in map(layers.LIBRARY.match, tree) if found}:
-        _, top, *below = home.split("/")
-        if top not in (GROUPS if below else TOP_LIBRARIES):
-            yield f"{home}: a library belongs directly into one of the groups {sorted(GROUPS)}"
+    homes = {library: home.split("/")[1:] for library, home in layers.libraries(tree).items()}
+    single = ROOMS.keys() - {"server"}
+    misplaced = [home for home in homes.values() if home[0] not in LAYERS or (len(home) > 1 and home[0] in single)]
+    for home in misplaced:
+        yield f"libs/{'/'.join(home)}: a library belongs directly into one of the groups of libs/README.md"
+    rank = {library: LAYERS.index(home[0]) for library, home in homes.items() if home not in misplaced}
+    for library in rank:
+        for used in ROOMS.get(library, set()) & rank.keys():
+            if rank[used] > rank[library]:
+                yield f"{library} may use {used}, which is in a higher layer; move one of them"
 
 
 def check_public(tree):
@@ -273,6 +281,12 @@ def check_loops(tree):
                 yield f"{name}:{line_of(text, match.start())}: the loop outlives a temporary pointer; keep the pointer in a variable"
 
 
+def check_skips(tree):
+    for name, text in tree.items():
+        if "exit(77)" in text and re.search(r"^(from|import) member\b", text, re.M):
+            yield f"{name}: exit code 77 would hide the checks that have failed; call skip() of member.py"
+
+
 def check_markers(tree):
     for name, text in tree.items():
         for match in MARKERS.finditer(text):
@@ -292,7 +306,7 @@ def check_length(tree):
 
 
 RULES = [check_includes, check_layers, check_places, check_public, check_pragma, check_test_names, check_registration, check_links,
-         check_named_files, check_named_code, check_loops, check_markers, check_paths, check_length]
+         check_named_files, check_named_code, check_loops, check_skips, check_markers, check_paths, check_length]
 
 
 def all_problems(tree):
@@ -320,6 +334,7 @@ def self_test():
     offences = {
         "libs/bolt: a library belongs": ("libs/bolt/src/a.cc", "\n"),
         "libs/wal/bolt: a library belongs": ("libs/wal/bolt/src/a.cc", "\n"),
+        "which is in a higher layer": ("libs/storage/exchange/src/a.cc", "\n"),
         "etcdpp/mvcc/b.h is gone": (PUBLIC_HEADERS, "etcdpp/mvcc/a.h\netcdpp/mvcc/b.h\n"),
         "whether member is public": (PUBLIC_HEADERS, "etcdpp/mvcc/a.h\netcdpp/member/member.h\n"),
         "room raft may not include": ("libs/raft/src/a.cc", "#include <etcdpp/wal/wal.h>\n"),
@@ -344,6 +359,7 @@ def self_test():
         "names `Wal::flush`, which no source has": ("docs/C.md", "`Wal::flush` writes\n"),
         "names `leap()`, which no source has": ("docs/C.md", "`leap()` does\n"),
         "outlives a temporary": ("libs/foundation/base/src/l.cc", "for (auto& m : cluster.facts()->members()) use(m);\n"),
+        "call skip()": ("tests/e2e/a.py", "import member\nsys.exit(77)\n"),
         "leftover marker": ("libs/foundation/base/src/m.cc", "// TO" "DO later\n"),
         "a path of one machine": ("scripts/x", "cd /ro" "ot/src\n"),
         "second noun": ("libs/foundation/base/src/long.cc", "\n" * (LONGEST + 1)),
