@@ -114,7 +114,6 @@ Repairs::Opened Machine::open(const std::optional<server::Joining>& joining) {
                                   .joining = joining,
                                   .seed = random_.next(),
                                   .on_failure = [](const base::Error&) {},
-                                  .wake_core = [] {},
                                   .on_ready = {},
                                   .on_removed = [this] { removed_ = true; },
                                   .wal_segment_size = tuning_.member.segment_size,

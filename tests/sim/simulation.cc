@@ -139,7 +139,6 @@ bool Simulation::open(bool may_refuse) {
                                   .logger = *logger_,
                                   .seed = random_.next(),
                                   .on_failure = [](const base::Error&) {},
-                                  .wake_core = [] {},
                                   .on_ready = {},
                                   .wal_segment_size = tuning_.segment_size,
                                   .event_log = event_log_options(tuning_),

@@ -1,9 +1,9 @@
 etcdpp_add_library(member
   SOURCES
-    src/member.cc
+    src/member.cc src/listeners.cc
     src/loops/committer.cc src/loops/proposer.cc src/loops/raft_loop.cc src/loops/read_indexer.cc
     src/loops/standstill.cc src/loops/succession.cc src/loops/transfer_holds.cc src/loops/pending_writes.cc
-    src/loops/wal_loop.cc
+    src/loops/raft_policy.cc src/loops/raft_report.cc src/loops/wal_loop.cc
     src/ports/cluster.cc src/ports/key_hasher.cc src/ports/low_priority_threads.cc src/ports/storage.cc
     src/snapshot/outgoing_snapshot.cc src/snapshot/received_snapshot.cc src/snapshot/snapshot_installer.cc
     src/snapshot/snapshotter.cc
@@ -34,7 +34,7 @@ etcdpp_add_test(member_test
     src/snapshot/received_snapshot_test.cc src/snapshot/snapshotter_test.cc
     src/tasks/auto_compactor_test.cc src/tasks/primary_lessor_test.cc src/tasks/tasks_test.cc
     src/disk/disk_monitor_test.cc src/disk/full_wal_test.cc src/loops/deletion_detector_test.cc
-    src/loops/contradiction_test.cc
+    src/loops/contradiction_test.cc src/loops/raft_policy_test.cc
     src/ports/read_scheduler_test.cc
     src/loops/admission_test.cc src/loops/fair_queue_test.cc src/loops/write_queue_test.cc
     src/loops/pending_writes_test.cc src/tasks/quota_compactor_test.cc

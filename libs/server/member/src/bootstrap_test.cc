@@ -81,7 +81,6 @@ class Life {
                                 .logger = base::null_logger(),
                                 .seed = 1,
                                 .on_failure = [](const base::Error& error) { FAIL(error.message()); },
-                                .wake_core = [] {},
                                 .on_ready = [this] { ready_ = true; },
                                 .wal_segment_size = 4096});
     if (opened) member_ = std::move(*opened);

@@ -47,7 +47,6 @@ class SteppedMember {
                                         .logger = base::null_logger(),
                                         .seed = 1,
                                         .on_failure = [](const base::Error&) {},
-                                        .wake_core = [] {},
                                         .on_ready = {}});
     REQUIRE_MESSAGE(opened, opened.error().message());
     member_ = std::move(*opened);

@@ -25,8 +25,6 @@ constexpr std::size_t kInboxBytes = 128u << 20;
 /// The limit for entries that are proposed and not applied yet. While a disk hangs, clients time out and propose again, and
 /// all of it would stay in memory.
 constexpr std::uint64_t kUnappliedBytes = 1u << 30;
-/// As in etcd: how long a member goes on after its own removal, so that the others learn that the removal is committed.
-constexpr base::Duration kRemovalPause = std::chrono::seconds(1);
 /// As in etcd: how long a call about leases waits until all committed entries are applied.
 constexpr base::Duration kApplyWait = std::chrono::seconds(1);
 /// The limit for entries on their way to one follower. The transport would drop messages at twice as much.
@@ -68,11 +66,11 @@ Member::Member(Options options)
       metrics_(std::make_unique<MemberMetrics>()),
       failure_(options_.logger, options_.on_failure, options_.on_corruption),
       quota_(options_.config.effective_quota_bytes(), &state_.quota_waived),
-      tasks_(options_.clock),
+      tasks_(options_.clock, options_.wake_core),
       event_log_(std::make_unique<mvcc::EventLog>(1, options_.event_log)),
       commit_report_({options_.clock, options_.logger, *metrics_, views_}) {}
 
-Member::~Member() = default;
+Member::~Member() { views_.pins().on_let_go({}); }
 
 base::Result<std::unique_ptr<Member>> Member::open(Options options) {
   std::unique_ptr<Member> member(new Member(std::move(options)));
@@ -108,12 +106,11 @@ base::Result<> Member::assemble(Bootstrapped boot) {
   ids_ = std::make_unique<RequestIdGenerator>(boot_.member_id, options_.clock.wall_milliseconds());
   read_indexer_ = std::make_unique<ReadIndexer>(*ids_, options_.clock,
                                                 [this](base::SharedBytes c) { return raft_loop_->start_read_index(std::move(c)); },
-                                                options_.logger, options_.seed);
+                                                options_.logger, options_.seed, options_.wake_core);
 
   const std::shared_ptr<AppliedState> state = std::move(boot_.applied);
   mvcc::Store& store = state->store;
   const std::uint64_t applied = state->opened_index();
-  views_.pins().on_let_go([this] { options_.wake_core(); });
   views_.discard_with([this](std::shared_ptr<const void> large) { dispose(std::move(large)); });
   use(state);
   store.publish(applied);
@@ -126,10 +123,12 @@ base::Result<> Member::assemble(Bootstrapped boot) {
 
   ETCDPP_TRY(assemble_raft_loop(applied));
   assemble_apply_loop(*state);
+  views_.pins().on_let_go([this] { apply_loop_->wake(); });
   assemble_snapshot_installer();
   const repair::Promises promises = *boot_.promises->promises();
   if (promises.floor) promised_members_ = promises.members;
-  wal_loop_ = std::make_unique<WalLoop>(std::move(boot_.log), *raft_loop_, *snapshot_installer_, options_.clock, std::move(boot_.promises));
+  wal_loop_ = std::make_unique<WalLoop>(std::move(boot_.log), *raft_loop_, *snapshot_installer_, options_.clock,
+                                        std::move(boot_.promises), options_.wake_core);
   raft_loop_->connect(*wal_loop_, *apply_loop_);
   state_.applied = applied;
   assemble_snapshotter();
@@ -178,13 +177,9 @@ base::Result<> Member::assemble_raft_loop(std::uint64_t applied) {
       .failure = failure_,
       .logger = options_.logger,
       .clock = options_.clock,
-      .heartbeat_interval = config.heartbeat_interval,
-      .election_timeout = config.election_timeout,
-      .initial_election_tick_advance = config.initial_election_tick_advance,
-      .on_following = [this] { tasks_.post([this] { publisher_->publish_attributes(); }); },
-      .on_not_leading = [this] { tasks_.post([this] { primary_lessor_->demote(); }); },
-      .disk_space_of = [this](raft::NodeId id) { return disk_space_of(id); },
-      .on_floor_dropped = [this] { tasks_.post([this] { promise_keeper_->floor_dropped(); }); },
+      .config = config,
+      .listener = *this,
+      .wake = options_.wake_core,
   };
   raft_loop_ = std::make_unique<RaftLoop>(std::move(raw), std::move(boot_.raft_storage), kInboxBytes, std::move(raft_ports));
   return {};
@@ -208,37 +203,8 @@ void Member::assemble_apply_loop(AppliedState& state) {
       .waiters = *proposer_,
       .failure = failure_,
       .member = state_,
-      .on_published = [this] { event_log_->publish(views_.revision()); },
-      .on_applied = [this](std::uint64_t index, AnswerBatch& answers) { read_indexer_->release(index, answers); },
-      .replace_state = [this](std::shared_ptr<AppliedState> next) {
-        snapshotter_->installed(next->opened_index());
-        return use(std::move(next));
-      },
-      .dispose = [this](std::shared_ptr<void> old) { dispose(std::move(old)); },
-      .on_replaced = [this](std::int64_t revision) { event_log_->reset(revision); },
-      .wake = [this] { options_.wake_core(); },
-      .on_leader_entry = [this](std::uint64_t term) { tasks_.post([this, term] { led_first_entry(term); }); },
-      .on_lease_revoked = [this](lease::LeaseId id) { tasks_.post([this, id] { primary_lessor_->revoked(id); }); },
-      .on_membership =
-          [this](const Membership& membership) {
-            peers().membership_changed(membership);
-            const MemberRecord* const own = membership.find(state_.member_id);
-            if (options_.config.shadow && own && !own->is_learner && own->client_urls.empty()) tasks_.post([this] { publisher_->publish_after_promotion(); });
-          },
-      .on_removed =
-          [this] {
-            options_.logger.warn("this member has been removed from the cluster; it stops", {{"local-member-id", base::hex(boot_.member_id)}});
-            // A leader has stepped down with its removal. If the message that commits the removal was lost, another member needs its vote.
-            const bool led = state_.is_leader() || !state_.has_leader();
-            const base::Duration pause = kRemovalPause + (led ? 2 * options_.config.election_timeout : base::Duration{});
-            tasks_.post([this, pause] {
-              tasks_.run_later(pause, [this] {
-                if (options_.on_removed) options_.on_removed();
-              });
-            });
-          },
-      .raise_no_space = [this](std::move_only_function<void()> then) { raise_no_space(std::move(then)); },
-      .wake_commit = [this] { committer_.wake(); },
+      .listener = *this,
+      .wake = options_.wake_core,
       .wal_directory = config.effective_wal_dir(),
       .skipped_entry = config.force_skip_entry,
   };
@@ -259,7 +225,6 @@ void Member::assemble_snapshotter() {
       .release =
           [this](wal::SnapshotMarker marker, std::function<void()> released) {
             wal_loop_->release(std::move(marker), std::move(released));
-            options_.wake_core();
           },
       .post = [this](std::function<void()> what) { apply_loop_->post([what = std::move(what)](ApplyLoop&) { what(); }); },
       .borrow_room = [this] { static_cast<void>(backend()->commit_loop().lend_room(kRoomForSnapshotFile)); },
@@ -272,9 +237,10 @@ void Member::assemble_tasks(const repair::Promises& promises) {
     proposer_->propose_own(0, field, request, std::move(done), tasks_);
   };
   commit_watch_ = std::make_unique<CommitWatch>(state_);
-  promise_keeper_ = std::make_unique<PromiseKeeper>(promises, PromiseKeeper::Ports{state_, *wal_loop_, tasks_, options_.logger, options_.wake_core, options_.on_ready});
+  promise_keeper_ = std::make_unique<PromiseKeeper>(
+      promises, PromiseKeeper::Ports{state_, *wal_loop_, tasks_, options_.logger, options_.on_ready});
   // If the last run ended before it erased its floor, raft has dropped that already, and the raft loop will not tell.
-  if (promises.floor && !raft_loop_->raft().floor()) tasks_.post([this] { promise_keeper_->floor_dropped(); });
+  if (promises.floor && !raft_loop_->raft().floor()) on_floor_dropped();
   publisher_ = std::make_unique<Publisher>(Publisher::Ports{options_.config, state_, tasks_, options_.logger, propose, [this] { promise_keeper_->ready_if_due(); }});
   if (const base::Duration kept = options_.config.compact_before_quota; kept > base::Duration{} && quota_.limit_bytes())
     quota_keeper_ = std::make_unique<QuotaKeeper>(
@@ -296,14 +262,12 @@ void Member::assemble_tasks(const repair::Promises& promises) {
           [this](std::vector<raft::NodeId> others, Done<MemberVersions> done) {
             peers().versions(std::move(others), [this, done = std::move(done)](base::Result<MemberVersions> versions) mutable {
               tasks_.post([done = std::move(done), versions = std::move(versions)]() mutable { done(std::move(versions)); });
-              options_.wake_core();
             });
           },
       .propose = propose,
       .set_storage_version =
           [this](std::string version) {
             apply_loop_->post([version = std::move(version)](ApplyLoop& loop) { loop.set_storage_version(version); });
-            options_.wake_core();
           },
   });
 }
@@ -321,11 +285,7 @@ void Member::assemble_disk_monitor() {
       .env = options_.env,
       .log = *wal_loop_,
       .database_grows = [this] { return backend()->commit_loop().room_left().grows; },
-      .snapshot_soon =
-          [this] {
-            apply_loop_->post([this](ApplyLoop&) { snapshotter_->hurry(); });
-            options_.wake_core();
-          },
+      .snapshot_soon = [this] { apply_loop_->post([this](ApplyLoop&) { snapshotter_->hurry(); }); },
       .purge = [this](std::size_t keep) { return snapshotter_->purge(keep); },
   });
   disk_monitor_ = std::make_unique<DiskMonitor>(DiskMonitor::Ports{
@@ -363,7 +323,6 @@ void Member::on_peer_disk_space(raft::NodeId from, DiskSpace room) {
 
 void Member::update_disk_status_soon() {
   tasks_.post([this] { disk_monitor_->update(options_.clock.now()); });
-  options_.wake_core();
 }
 
 std::shared_ptr<AppliedState> Member::use(std::shared_ptr<AppliedState> state) {
@@ -374,14 +333,10 @@ std::shared_ptr<AppliedState> Member::use(std::shared_ptr<AppliedState> state) {
       .on_commit =
           [this, &it](const backend::Commit& commit) {
             commit_report_.committed(it, commit);
-            options_.wake_core();
+            apply_loop_->wake();
           },
       .on_space = [this](bool) { update_disk_status_soon(); },
-      .on_generation =
-          [this](std::uint64_t) {
-            apply_loop_->post([](ApplyLoop& loop) { loop.publish_due(); });
-            options_.wake_core();
-          },
+      .on_generation = [this](std::uint64_t) { apply_loop_->post([](ApplyLoop& loop) { loop.publish_due(); }); },
       .on_corruption = [this](const base::Error& error) { failure_.note_failed_read(error); },
   });
   backend::CopyPace pace = options_.copy_pace;
@@ -432,18 +387,12 @@ void Member::assemble_snapshot_installer() {
       .offer_to_raft =
           [this](raft::Message message, SnapshotInstaller::Decided decided) {
             raft_loop_->offer_snapshot(std::move(message), std::move(decided));
-            options_.wake_core();
           },
       .retry_later =
           [this](std::move_only_function<void()> what) {
             tasks_.post([this, what = std::move(what)]() mutable { tasks_.run_later(kOwnRetryPause, std::move(what)); });
-            options_.wake_core();
           },
-      .install =
-          [this](std::shared_ptr<AppliedState> next) {
-            apply_loop_->install(std::move(next));
-            options_.wake_core();
-          },
+      .install = [this](std::shared_ptr<AppliedState> next) { apply_loop_->install(std::move(next)); },
       .dispose = [this](std::shared_ptr<void> large) { dispose(std::move(large)); },
   });
 }
@@ -491,7 +440,6 @@ void Member::assemble_primary_lessor() {
           [this](lease::LeaseId id, Done<std::int64_t> done) {
             peers().renew_lease(state_.leader, id, [this, done = std::move(done)](base::Result<std::int64_t> ttl) mutable {
               tasks_.post([done = std::move(done), ttl = std::move(ttl)]() mutable { done(std::move(ttl)); });
-              options_.wake_core();
             });
           },
   };
@@ -602,12 +550,6 @@ void Member::close() {
   if (!failure_.failed()) done(wal_loop_->log().close(), "write-ahead log failed");
   // The page cache would hide from the next start what the scrub has found on the disk.
   if (!failure_.failed() && !state_.damaged) backend()->note_clean_stop();
-}
-
-void Member::led_first_entry(std::uint64_t term) {
-  primary_lessor_->promote(term);
-  publisher_->publish_attributes();
-  version_monitor_->look_at_versions();
 }
 
 void Member::purge(std::size_t segments) { snapshotter_->purge(segments == 0 ? 0 : std::max(segments, holds_->segments_to_keep())); }

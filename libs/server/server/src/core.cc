@@ -17,6 +17,20 @@ constexpr base::Duration kLongestAnswering = std::chrono::microseconds(300);
 /// How late the distant timers of connections to other members may fire. They then share the wake-up of a heartbeat.
 constexpr base::Duration kTimerSlack = std::chrono::milliseconds(250);
 
+/// This thread looks at all loops before it sleeps, so what it sends to them needs no wake-up.
+thread_local bool runs_loops_next = false;
+thread_local bool has_sent_work = false;
+
+/// Returns whether the step has done something, or has left work for a loop. The caller then runs another round.
+template <typename Step>
+bool step_loop(Step step) {
+  runs_loops_next = true;
+  has_sent_work = false;
+  const bool did = step();
+  runs_loops_next = false;
+  return did || has_sent_work;
+}
+
 }  // namespace
 
 Core::Core(Member& member, net::IoThreads& clients, net::IoThread& own, std::function<void(base::Instant)> on_tick)
@@ -27,9 +41,13 @@ Core::Core(Member& member, net::IoThreads& clients, net::IoThread& own, std::fun
       ticks_(member.config().heartbeat_interval, member.clock().now()),
       alarm_(own),
       seal_alarm_(own) {
-  for (unsigned i = 0; i < clients_.size(); ++i) clients_[i].on_batch_end([this, i] { run_for_clients(clients_[i]); });
+  for (unsigned i = 0; i < clients_.size(); ++i) {
+    clients_[i].before_each_turn([] { runs_loops_next = true; });
+    clients_[i].on_batch_end([this, i] { run_for_clients(clients_[i]); });
+  }
   // A tick that has waited for a heartbeat comes before that heartbeat, which resets the election timer.
   own_.before_each_turn([this] {
+    runs_loops_next = true;
     tick_if_due();
     member_.wal_loop().tick(own_.now());
   });
@@ -39,7 +57,8 @@ Core::Core(Member& member, net::IoThreads& clients, net::IoThread& own, std::fun
 }
 
 void Core::wake() {
-  apply_due_ = true;
+  has_sent_work = true;
+  if (runs_loops_next) return;
   for (unsigned i = 0; i < clients_.size(); ++i)
     if (clients_[i].is_current()) return clients_[i].turn_again();
   own_.wake();
@@ -55,6 +74,7 @@ void Core::tick_if_due() {
 }
 
 void Core::run_for_clients(net::IoThread& io) {
+  runs_loops_next = false;
   net::DeferredWakes wakes;
   bool did = !stopping_.load(std::memory_order_relaxed);
   for (int round = 0; did && round < kRoundsPerTurn; ++round) {
@@ -67,7 +87,7 @@ void Core::run_for_clients(net::IoThread& io) {
     } else if (log_has_work() && !log_.leave_to_holder()) {
       own_.wake();
     }
-    did |= apply_.run([this] { return member_.step_apply(ApplyLoop::Entries::kShort); });
+    did |= apply_.run([this] { return step_apply(ApplyLoop::Entries::kShort); });
     if (!wakes.owed_to(own_)) wakes.wake_all();
   }
   if (did) io.turn_again();
@@ -75,6 +95,7 @@ void Core::run_for_clients(net::IoThread& io) {
 }
 
 void Core::run_in_own_thread() {
+  runs_loops_next = false;
   net::DeferredWakes wakes;
   bool did = !stopping_.load(std::memory_order_relaxed);
   for (int round = 0; did && round < kRoundsPerTurn; ++round) {
@@ -88,8 +109,12 @@ void Core::run_in_own_thread() {
 }
 
 bool Core::run_raft_and_tasks() {
-  const bool did = raft_.run([this] { return member_.step_raft(); });
-  return tasks_.run([this] { return member_.step_tasks(); }) || did;
+  const bool did = raft_.run([this] { return step_loop([this] { return member_.step_raft(); }); });
+  return tasks_.run([this] { return step_loop([this] { return member_.step_tasks(); }); }) || did;
+}
+
+bool Core::step_apply(ApplyLoop::Entries entries) {
+  return step_loop([&] { return member_.step_apply(entries); });
 }
 
 bool Core::log_has_work() const {
@@ -105,10 +130,13 @@ bool Core::step_log() {
   if (!log_has_work()) return false;
   WalLoop& log = member_.wal_loop();
   const base::Instant seal_at = log.seal_at();
-  const auto stepped = log.step();
-  if (!stepped) member_.failure().report("write-ahead log failed", stepped.error());
+  const bool did = step_loop([&] {
+    const auto stepped = log.step();
+    if (!stepped) member_.failure().report("write-ahead log failed", stepped.error());
+    return stepped && *stepped;
+  });
   if (log.seal_at() != seal_at && log.seal_at() != base::Instant::max()) seal_alarm_.set(log.seal_at());
-  return stepped && *stepped;
+  return did;
 }
 
 void Core::expect_to_block(net::DeferredWakes& wakes) {
@@ -144,7 +172,7 @@ bool Core::apply_short_entries() {
   if (clients_keep_it_busy()) return clients_[0].wake(), false;
   const bool did = apply_.run([this] {
     own_.step_away();  // an entry may have to read the database
-    return member_.step_apply(ApplyLoop::Entries::kShort);
+    return step_apply(ApplyLoop::Entries::kShort);
   });
   if (did) apply_due_ = true;
   return did;
@@ -155,7 +183,7 @@ bool Core::apply_long_entry(net::DeferredWakes& wakes) {
   const bool did = apply_.run(
       [&] {
         expect_to_block(wakes);
-        return member_.step_apply(ApplyLoop::Entries::kAll);
+        return step_apply(ApplyLoop::Entries::kAll);
       },
       1);
   if (did) apply_due_ = true;

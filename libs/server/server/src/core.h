@@ -27,7 +27,7 @@ class Core {
   /// `on_tick` runs after each tick, and must not block. Create this before the threads start.
   Core(Member& member, net::IoThreads& clients, net::IoThread& own, std::function<void(base::Instant)> on_tick);
 
-  /// Tells that a loop has work. I/O threads check this by themselves at the end of their turn. Threads: any.
+  /// Tells that a loop has work. It costs nothing in a thread that will run the loops anyway. Threads: any.
   void wake();
   /// Messages of other members have arrived. Threads: that of `own`.
   void heard_peers() { heard_peers_ = true; }
@@ -42,6 +42,7 @@ class Core {
   // Each of these returns whether there was something to do.
   bool run_raft_and_tasks();
   bool step_log();
+  bool step_apply(ApplyLoop::Entries entries);
   bool sync_log(net::DeferredWakes& wakes);
   bool apply_short_entries();
   bool apply_long_entry(net::DeferredWakes& wakes);
@@ -58,7 +59,7 @@ class Core {
   net::IoThread& own_;
   const std::function<void(base::Instant)> on_tick_;
   Baton raft_, log_, apply_, tasks_;
-  std::atomic<bool> apply_due_{false};  // apply may have work although its mailbox is empty
+  std::atomic<bool> apply_due_{false};  // the last step of apply may have left work
   std::atomic<bool> answering_{false};  // a thread of `own` runs the loop of an I/O thread
   std::atomic<bool> stopping_{false};
 

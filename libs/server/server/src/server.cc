@@ -56,7 +56,10 @@ base::Result<std::unique_ptr<audit::Log>> open_audit_log(const config::Config& c
 class Server::Running {
  public:
   explicit Running(Options options) : options_(std::move(options)) {}
-  ~Running() { stop(); }
+  ~Running() {
+    stop();
+    threads_.reset();  // the destructors of the other parts may still send to a loop, which wakes nobody now
+  }
 
   base::Result<> start();
   void stop();

@@ -93,6 +93,8 @@ class Node {
   /// Sleeps until there is input, or until the time `until`.
   void wait_until(base::Instant until) { inbox_.wait_until(until); }
   void wait() { inbox_.wait(); }
+  /// For an owner that sleeps elsewhere: each sender calls `wake` after its input. Call this before anything is sent.
+  void wake_with(std::function<void()> wake) { inbox_.wake_with(std::move(wake)); }
   bool stopped() const { return stopped_; }
   /// Whether stop() was called, so that a refusal is final. Any thread may ask.
   bool stopping() const { return inbox_.closed(); }

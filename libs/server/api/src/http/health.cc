@@ -53,7 +53,6 @@ void read_linearizable(const HealthSources& from, net::Executor& home, std::move
         then(confirmed ? read_failure(from) : confirmed.error().message());
       },
       home, from.basics.clock.now() + from.basics.config.request_timeout());
-  from.cluster.wake_core();
 }
 
 // The following functions implement /health.

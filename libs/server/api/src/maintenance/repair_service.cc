@@ -141,7 +141,6 @@ void RepairService::hash_own_keys(const InquiryPtr& inquiry) {
   };
   cluster_.read_indexer().request(std::move(hash), inquiry->home,
                                   basics_.clock.now() + basics_.config.election_timeout);
-  cluster_.wake_core();
 }
 
 void RepairService::judge(const InquiryPtr& inquiry) {

@@ -26,13 +26,14 @@ base::Duration min_permit_expiry(const Proposer::Limits& limits) {
 }  // namespace
 
 Proposer::Proposer(RequestIdGenerator& ids, MemberState& member, const base::Clock& clock, Limits limits,
-                   std::function<void()> wake_core)
+                   std::function<void()> wake)
     : ids_(ids),
       member_(member),
       clock_(clock),
       limits_(limits),
+      wake_(std::move(wake)),
       queue_(limits.admission, min_permit_expiry(limits),
-             {clock, [this](PendingProposal& proposal) { return submit(proposal); }, std::move(wake_core)}) {}
+             {clock, [this](PendingProposal& proposal) { return submit(proposal); }, wake_}) {}
 
 std::shared_ptr<QueuedWrite> Proposer::propose(auth::Identity sender, RequestField field, std::string_view request, Done<ResponseMessage> done,
                                                base::Executor& home, const WriteOptions& options) {
@@ -47,9 +48,10 @@ std::shared_ptr<QueuedWrite> Proposer::propose(auth::Identity sender, RequestFie
   proposal.kept_until = proposal.proposed_at + options.patience;
   proposal.abandoned = options.abandoned;
   const bool exempt = options.cleanup || field == RequestField::kAlarm || field == RequestField::kCompaction;
-  if (!exempt) return queue_.add(std::move(proposal), options);
-  submit_or_refuse(std::move(proposal));
-  return nullptr;
+  if (exempt) return submit_or_refuse(std::move(proposal)), nullptr;
+  std::shared_ptr<QueuedWrite> queued = queue_.add(std::move(proposal), options);
+  wake_();
+  return queued;
 }
 
 void Proposer::propose_own(raft::Term term, RequestField field, std::string_view request, Done<ResponseMessage> done, base::Executor& home) {
@@ -176,6 +178,7 @@ base::Result<> Proposer::submit(PendingProposal& proposal) {
 
 void Proposer::submit_or_refuse(PendingProposal proposal) {
   if (const auto submitted = submit(proposal); !submitted) proposal.waiter.done(submitted.error());
+  wake_();
 }
 
 }  // namespace etcdpp::server

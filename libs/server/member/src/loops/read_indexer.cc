@@ -19,12 +19,17 @@ constexpr base::Duration kBetweenSearches = std::chrono::milliseconds(20);
 constexpr std::size_t kContextBytes = 16;
 }  // namespace
 
-ReadIndexer::ReadIndexer(RequestIdGenerator& ids, const base::Clock& clock, StartRound start_round, base::Logger& logger, std::uint64_t seed)
-    : ids_(ids), seed_(seed), clock_(clock), start_round_(std::move(start_round)), logger_(logger) {}
+ReadIndexer::ReadIndexer(RequestIdGenerator& ids, const base::Clock& clock, StartRound start_round, base::Logger& logger,
+                         std::uint64_t seed, std::function<void()> wake)
+    : ids_(ids), seed_(seed), clock_(clock), start_round_(std::move(start_round)), logger_(logger),
+      wake_(std::move(wake)) {}
 
 void ReadIndexer::request(ReadDone done, base::Executor& home, base::Instant deadline, Until until) {
-  std::lock_guard lock(mutex_);
-  gathered_.push_back({std::move(done), &home, deadline, until});
+  {
+    std::lock_guard lock(mutex_);
+    gathered_.push_back({std::move(done), &home, deadline, until});
+  }
+  wake_();
 }
 
 void ReadIndexer::answer(std::vector<Read> reads, const base::Result<>& result, AnswerBatch& answers) {

@@ -21,7 +21,7 @@ constexpr int kSyncsOfVote = 3;
 
 }  // namespace
 
-base::Instant Succession::begin(base::Duration sync) {
+base::Instant Succession::begin(base::Instant now, base::Duration sync) {
   const raft::Status status = raft_.status();
   const raft::NodeId ended = status.soft_state.lead;
   base::Duration round_trip{};
@@ -35,7 +35,6 @@ base::Instant Succession::begin(base::Duration sync) {
                {{"leader", base::hex(ended)}, {"term", raft_.term()}});
   raft_.forget_leader();
 
-  const base::Instant now = clock_.now();
   running_ = true;
   votes_ = status.is_voter();
   term_ = raft_.term();
@@ -47,22 +46,22 @@ base::Instant Succession::begin(base::Duration sync) {
   until_ = now + election_timeout_ + votes_travel;
   for (EarlyRequest& early : std::exchange(early_requests_, {})) {
     // A candidate that still tries would have repeated an older request.
-    if (early.arrived + kPreVoting + travel_ < now || !weigh_rival(early.message)) continue;
+    if (early.arrived + kPreVoting + travel_ < now || !weigh_rival(early.message, now)) continue;
     static_cast<void>(raft_.step(std::move(early.message)).has_value());
   }
   return until_;
 }
 
-bool Succession::admits(const raft::Message& message) {
+bool Succession::admits(const raft::Message& message, base::Instant now) {
   switch (message.type) {
     // Members of an earlier release send this, also when a proxy has misled them.
     case raft::MessageType::kForgetLeader:
       return false;
     // This withdraws a request of this member, after it has given way to another one.
     case raft::MessageType::kPreVoteResp:
-      return !under_way() || message.reject || clock_.now() >= quiet_until_;
+      return !under_way() || message.reject || now >= quiet_until_;
     case raft::MessageType::kPreVote:
-      if (under_way()) return weigh_rival(message);
+      if (under_way()) return weigh_rival(message, now);
       if (early_requests_.size() == kMaxEarlyRequests) early_requests_.pop_front();
       early_requests_.push_back({{.type = message.type,
                                   .to = message.to,
@@ -70,16 +69,15 @@ bool Succession::admits(const raft::Message& message) {
                                   .term = message.term,
                                   .log_term = message.log_term,
                                   .index = message.index},
-                                 clock_.now()});
+                                 now});
       return true;
     default:
       return true;
   }
 }
 
-bool Succession::weigh_rival(const raft::Message& request) {
+bool Succession::weigh_rival(const raft::Message& request, base::Instant now) {
   if (request.term <= raft_.term()) return true;  // raft refuses it
-  const base::Instant now = clock_.now();
   const bool free = now >= quiet_until_;
   const raft::Role role = raft_.soft_state().role;
   const auto order = std::pair(request.log_term, request.index) <=> raft_.last_entry();
@@ -88,28 +86,30 @@ bool Succession::weigh_rival(const raft::Message& request) {
     return true;  // raft refuses it
   }
   if (order == 0 && request.from > request.to && free && role == raft::Role::kPreCandidate) return false;
-  keep_quiet_for(kPreVoting + travel_);
+  keep_quiet_until(now + kPreVoting + travel_);
   return true;
 }
 
-void Succession::keep_quiet_for(base::Duration time) {
-  quiet_until_ = std::max(quiet_until_, clock_.now() + time);
+void Succession::keep_quiet_until(base::Instant time) {
+  quiet_until_ = std::max(quiet_until_, time);
   next_attempt_ = std::max(next_attempt_, quiet_until_);
 }
 
-bool Succession::step() {
-  if (!running_) return false;
-  const base::Instant now = clock_.now();
+bool Succession::step(base::Instant now) {
   running_ = under_way() && now < until_;
   if (!running_ || !votes_) return false;
-  if (std::exchange(term_, raft_.term()) != raft_.term()) keep_quiet_for(std::exchange(voting_, 2 * voting_));
+  if (std::exchange(term_, raft_.term()) != raft_.term()) keep_quiet_until(now + std::exchange(voting_, 2 * voting_));
   const bool due = now >= next_attempt_;
   if (due) {
     raft_.campaign_with_pre_vote();
     next_attempt_ = now + kPreVoting + travel_;
   }
-  if (std::exchange(alarm_, next_attempt_) != next_attempt_) peers_.wake_at(next_attempt_);
   return due;
+}
+
+std::optional<base::Instant> Succession::take_alarm() {
+  if (!running_ || !votes_ || std::exchange(alarm_, next_attempt_) == next_attempt_) return std::nullopt;
+  return alarm_;
 }
 
 }  // namespace etcdpp::server

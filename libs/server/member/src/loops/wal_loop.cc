@@ -14,13 +14,14 @@
 namespace etcdpp::server {
 
 WalLoop::WalLoop(std::unique_ptr<wal::Wal> log, StorageAcknowledgements& acknowledgements, SnapshotStorage& snapshots, const base::Clock& clock,
-                 std::unique_ptr<repair::PromiseFile> promises)
+                 std::unique_ptr<repair::PromiseFile> promises, std::function<void()> wake)
     : log_(std::move(log)),
       promises_(std::move(promises)),
       acknowledgements_(acknowledgements),
       snapshots_(snapshots),
       clock_(clock),
       mailbox_(std::numeric_limits<std::size_t>::max()),
+      wake_(std::move(wake)),
       seal_at_(log_->needs_seal() ? clock.now() : base::Instant::max()) {}
 
 bool WalLoop::is_awaited(const raft::Message& message) {
@@ -36,18 +37,22 @@ bool WalLoop::is_awaited(const raft::Message& message) {
 void WalLoop::append(raft::Message message) {
   if (message.snapshot) snapshot_waits_.store(true, std::memory_order_release);
   const bool awaited = is_awaited(message);
-  mailbox_.push_always(std::move(message));
-  if (awaited) awaited_ = true;
+  send(std::move(message), awaited);
 }
 
 void WalLoop::release(wal::SnapshotMarker marker, std::function<void()> released) {
-  mailbox_.push_always(Release{std::move(marker), std::move(released)});
-  awaited_ = true;
+  send(Release{std::move(marker), std::move(released)});
 }
 
 void WalLoop::amend(std::function<void(repair::Promises&)> change, std::function<void()> done) {
-  mailbox_.push_always(Amendment{std::move(change), std::move(done)});
+  send(Amendment{std::move(change), std::move(done)});
+}
+
+void WalLoop::send(Work work, bool awaited) {
+  mailbox_.push_always(std::move(work));
+  if (!awaited) return;
   awaited_ = true;
+  wake_();
 }
 
 base::Result<bool> WalLoop::step() {

@@ -29,12 +29,11 @@ std::uint64_t Cluster::coming_bytes() const { return parts_.proposer.pending_byt
 
 void Cluster::raft_status(std::function<void(raft::Status)> reply) const {
   parts_.raft.status(std::move(reply));
-  parts_.wake_core();
 }
 
 void Cluster::move_leader(raft::NodeId to, base::Instant deadline, Done<void> done) const {
-  parts_.raft.move_leader(to, deadline, std::move(done));
-  parts_.wake_core();
+  const auto disk_space_of = [&monitor = parts_.disk_monitor](raft::NodeId id) { return monitor.disk_space_of(id); };
+  parts_.raft.transfer_leadership({to, deadline, disk_space_of, std::move(done)});
 }
 
 void Cluster::retry_later(base::Executor& home, base::Task task) const {
@@ -42,7 +41,6 @@ void Cluster::retry_later(base::Executor& home, base::Task task) const {
   parts_.tasks.post([&tasks = parts_.tasks, &home, task = std::move(task)]() mutable {
     tasks.run_later(kPause, [&home, task = std::move(task)]() mutable { home.post(std::move(task)); });
   });
-  parts_.wake_core();
 }
 
 void Cluster::raise_no_space(base::Executor& home, std::move_only_function<void()> then) const {

@@ -30,7 +30,6 @@ void Storage::commit(std::function<void(base::Result<std::shared_ptr<const backe
       then(backend.database());
     });
   });
-  parts_.wake_core();
 }
 
 void Storage::defragment(backend::DefragmentDone done) const {
@@ -41,7 +40,6 @@ void Storage::defragment(backend::DefragmentDone done) const {
     // That commit starts at the end of this step of the apply loop, so the defragmentation waits for the next step.
     loop.post([done = std::move(done)](ApplyLoop& next) mutable { next.state().backend.defragment(std::move(done)); });
   });
-  parts_.wake_core();
 }
 
 base::Duration Storage::pending_wal_write() const {

@@ -28,7 +28,6 @@ void PromiseKeeper::look(const std::shared_ptr<const ClusterFacts>& facts) {
   if (!members || *members == members_) return;
   members_ = *std::move(members);
   ports_.log.amend([members = members_](repair::Promises& promises) { promises.members = members; });
-  ports_.wake_core();
 }
 
 void PromiseKeeper::floor_dropped() {
@@ -38,9 +37,7 @@ void PromiseKeeper::floor_dropped() {
                        under_floor_ = false;
                        ready_if_due();
                      });
-                     ports_.wake_core();
                    });
-  ports_.wake_core();
 }
 
 void PromiseKeeper::ready_if_due() {

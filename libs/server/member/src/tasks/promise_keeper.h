@@ -24,7 +24,6 @@ class PromiseKeeper {
     WalLoop& log;
     TaskLoop& tasks;
     base::Logger& logger;
-    std::function<void()> wake_core;
     std::function<void()> on_ready;
   };
   /// `promises` are those of the start.

@@ -111,7 +111,6 @@ void CorruptionChecks::compare_present(const Running& running) {
             });
           },
           thread_, thread_.now() + member_.config().request_timeout());
-      member_.wake_core();
     });
   });
 }
@@ -163,7 +162,6 @@ void CorruptionChecks::raise_alarm(raft::NodeId id) {
   request.set_alarm(etcdserverpb::CORRUPT);
   request.set_memberid(id);
   member_.proposer().propose_own(0, RequestField::kAlarm, request.SerializeAsString(), [](const base::Result<ResponseMessage>&) {}, thread_);
-  member_.wake_core();
 }
 
 }  // namespace etcdpp::server

@@ -141,7 +141,6 @@ void MemberChanges::promote(raft::NodeId id, net::Executor& home, Done<void> don
       change.node_id = id;
       change.context = promotion_json(id);
       propose(std::move(change), home, std::move(*done));
-      cluster_.wake_core();
     });
   });
 }

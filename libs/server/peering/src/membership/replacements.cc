@@ -85,7 +85,6 @@ void Replacements::answer(net::HttpExchangePtr exchange) {
         confirm(request, std::move(done));
       },
       thread_, basics_.clock.now() + basics_.config.request_timeout());
-  cluster_.wake_core();
 }
 
 base::Result<ReplacementStep> Replacements::next_step(const ReplacementRequest& request) const {
@@ -126,7 +125,6 @@ void Replacements::make_step(const ReplacementRequest& request, Done<void> done)
     case ReplacementStep::Kind::kDone:
       return done({});
   }
-  cluster_.wake_core();
 }
 
 void Replacements::on_timer() {

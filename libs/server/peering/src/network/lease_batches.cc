@@ -149,7 +149,6 @@ void add_lease_batch_endpoint(net::HttpServer& server, Member& member) {
     }
     member.tasks().post([batch = std::make_shared<BatchAtLeader>(member, std::move(exchange), std::move(list)),
                          arrived = member.clock().now()] { batch->renew(arrived); });
-    member.wake_core();
   });
 }
 

@@ -98,7 +98,6 @@ class PeerEndpoints : public std::enable_shared_from_this<PeerEndpoints> {
         answer_message(*exchange, response);
       });
     });
-    member_.wake_core();
   }
 
   void time_to_live(net::HttpExchangePtr exchange) const {
@@ -116,7 +115,6 @@ class PeerEndpoints : public std::enable_shared_from_this<PeerEndpoints> {
             answer_message(*exchange, response);
           });
         });
-    member_.wake_core();
   }
 
   void downgrade_enabled(net::HttpExchangePtr exchange) const {
@@ -129,7 +127,6 @@ class PeerEndpoints : public std::enable_shared_from_this<PeerEndpoints> {
           self->respond(*exchange, std::move(response));
         },
         home, basics_.clock.now() + basics_.config.request_timeout());
-    member_.wake_core();
   }
 
   /// For StateWatch. etcd has no such path.

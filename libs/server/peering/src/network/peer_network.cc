@@ -255,7 +255,6 @@ void PeerNetwork::send_snapshot(raft::Message message) {
     // Wrong data must not spread.
     if (begun && !member_->state().diverged && transfers_->begin(std::move(*message), *std::move(begun))) return;
     member_->snapshot_sent(to, false, 0);
-    member_->wake_core();
   });
 }
 

@@ -129,7 +129,6 @@ bool RepairMonitor::PendingRepair::commit_entry() {
         member.storage().commit([progress, result](const auto&) { *progress = result; });
       },
       member_.tasks());
-  member_.wake_core();
   const base::Instant deadline = member_.clock().now() + 2 * member_.config().request_timeout();
   while (progress->load() == Progress::kPending && member_.clock().now() < deadline)
     if (!monitor_.threads_.sleep(kCommitPollInterval)) break;

@@ -288,7 +288,6 @@ base::Result<archive::Applied> Archiver::caught_up(std::uint64_t wanted) {
     const base::Result<> read = threads_.await<void>([this](Done<void> done) {
       member_.read_indexer().request(std::move(done), member_.tasks(),
                                      writer_.clock.now() + member_.config().request_timeout());
-      member_.wake_core();
     });
     if (!threads_.sleep(kArchivePollInterval)) return base::Error(Errc::kStopped);
     confirmed = read.has_value();

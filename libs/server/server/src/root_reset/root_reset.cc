@@ -53,7 +53,6 @@ RootAnswer RootReset::serve(std::string_view hash) {
   // The plan must be made for the users of now, and this member may lag.
   const base::Result<> current = thread_.await<void>([&](auto done) {
     cluster_.read_indexer().request(std::move(done), home_, basics_.clock.now() + basics_.config.request_timeout());
-    cluster_.wake_core();
   });
   if (!current) return {kNotNow, status_of(current.error()).message};
   const std::uint64_t revision = cluster_.state().auth_revision;
@@ -62,10 +61,8 @@ RootAnswer RootReset::serve(std::string_view hash) {
 
   const auth::Identity sender{plan->sender, plan->sender.empty() ? 0 : revision};
   for (const RootPlan::Step& step : plan->steps) {
-    const auto applied = thread_.await<ResponseMessage>([&](auto done) {
-      cluster_.proposer().propose(sender, step.field, step.request, std::move(done), home_);
-      cluster_.wake_core();
-    });
+    const auto applied = thread_.await<ResponseMessage>(
+        [&](auto done) { cluster_.proposer().propose(sender, step.field, step.request, std::move(done), home_); });
     note(*plan, step, applied ? base::Result<>() : applied.error());
     if (applied) continue;
     const net::Status status = status_of(applied.error());

@@ -40,6 +40,7 @@ ApplyLoop::ApplyLoop(ApplyState state, std::string storage_version, Ports ports)
       applied_term_(state_->backend.opened().term),
       published_index_(applied_index_),
       storage_version_(std::move(storage_version)) {
+  mailbox_.wake_with(ports_.wake);
   state_sums_.begin(epoch_of(state_->clock));
   publish_users();
   publish_facts();
@@ -47,6 +48,7 @@ ApplyLoop::ApplyLoop(ApplyState state, std::string storage_version, Ports ports)
 
 bool ApplyLoop::step(Entries entries) {
   entries_ = entries;
+  woken_ = false;
   if (mailbox_.take(taken_))
     for (Work& work : taken_) queue_.push_back(std::move(work));
   bool did = false;
@@ -57,7 +59,7 @@ bool ApplyLoop::step(Entries entries) {
     if (auto* message = std::get_if<raft::Message>(&queue_.front())) {
       if (state_->backend.saturated() && !is_replaced(*message)) {
         waits_for_commit_.store(true, std::memory_order_relaxed);
-        ports_.wake_commit();
+        ports_.listener.on_commit_due();
         break;
       }
       if (!apply_message(*message)) break;
@@ -106,7 +108,7 @@ void ApplyLoop::note_frozen() {
   frozen_index_.store(applied_index_, std::memory_order_relaxed);
   unfrozen_work_ = {};
   publish_due_ = true;
-  ports_.wake_commit();
+  ports_.listener.on_commit_due();
 }
 
 void ApplyLoop::install(StatePointer next) {
@@ -122,9 +124,8 @@ void ApplyLoop::replace_state(StatePointer next) {
   // Those who wait for a compaction go on waiting for it in the new state, which has the same ones.
   auto waiting = state_->store.compaction().take_waiting();
   const ApplySettings settings = *state_;
-  StatePointer old = ports_.replace_state(next);
+  StatePointer old = ports_.listener.replace_state(next);
   state_.emplace(*next, settings);
-  ports_.dispose(std::move(old));
   for (auto& done : waiting) state_->store.compaction().when_idle(std::move(done));
   applied_index_ = next->opened_index();
   applied_term_ = next->opened_term();
@@ -138,7 +139,7 @@ void ApplyLoop::replace_state(StatePointer next) {
   if (state_->logins != nullptr) state_->logins->end_all();
   ports_.member.applied_term = 0;
   state_->store.publish(applied_index_);
-  ports_.on_replaced(state_->store.revision());
+  ports_.listener.on_replaced(state_->store.revision(), std::move(old));
   state_->metrics.installing_snapshot = false;
   state_->logger.info("applied snapshot that another member had sent",
                       {{"snapshot-index", applied_index_}, {"current-rev", state_->store.revision()}});
@@ -153,11 +154,11 @@ void ApplyLoop::publish() {
   state_->store.publish(applied_index_);
   if (new_term) ports_.member.applied_term = applied_term_;
   publish_users();
-  if (state_->store.compaction().published()) ports_.wake_commit();
+  if (state_->store.compaction().published()) ports_.listener.on_commit_due();
   if (std::exchange(facts_changed_, false)) publish_facts();
-  ports_.on_published();
+  ports_.listener.on_published();
   ports_.member.applied.store(applied_index_, std::memory_order_release);
-  ports_.on_applied(applied_index_, answers_);
+  ports_.listener.on_applied(applied_index_, answers_);
 }
 
 void ApplyLoop::publish_users() {
@@ -174,7 +175,7 @@ void ApplyLoop::publish_facts() {
     std::lock_guard lock(facts_mutex_);
     facts_ = std::move(facts);
   }
-  ports_.on_membership(state_->membership);
+  ports_.listener.on_membership(state_->membership);
 }
 
 std::shared_ptr<const ClusterFacts> ApplyLoop::facts() const {
@@ -205,7 +206,7 @@ bool ApplyLoop::apply_message(raft::Message& message) {
     long_entry_waits_.store(false, std::memory_order_relaxed);
     if (has_bug(KnownBug::kIndexBeforeEntry) || (has_bug(KnownBug::kIndexBeforeMembership) && entry.type != raft::EntryType::kNormal)) {
       state_->backend.buffer().set_applied(entry.index, entry.term);
-      if (state_->backend.freeze()) ports_.wake_commit();
+      if (state_->backend.freeze()) ports_.listener.on_commit_due();
     }
     backend::WriteBuffer& buffer = state_->backend.buffer();
     const std::int64_t revision = state_->store.revision();
@@ -244,7 +245,7 @@ void ApplyLoop::apply_entry(const raft::Entry& entry) {
 void ApplyLoop::apply_normal(const raft::Entry& entry) {
   if (entry.data.empty()) {
     if (ports_.member.is_leader() && entry.term == ports_.member.term.load(std::memory_order_relaxed))
-      ports_.on_leader_entry(entry.term);
+      ports_.listener.on_leader_entry(entry.term);
     return;
   }
   const auto decoded = decoder_.decode(entry.data.view(), [this, &entry](const auto& request) { apply_request(entry, request); });
@@ -313,7 +314,7 @@ void ApplyLoop::apply_request(const raft::Entry& entry, const etcdserverpb::Inte
                                            Alarm{alarm.memberid(), static_cast<AlarmKind>(alarm.alarm())} == own_alarm)
     ports_.member.raised_no_space = state_->alarms.active().contains(own_alarm) && ports_.waiters.is_own(id) &&
                                     (!had_alarm || ports_.member.raised_no_space);
-  if (request.has_lease_revoke()) ports_.on_lease_revoked(request.lease_revoke().id());
+  if (request.has_lease_revoke()) ports_.listener.on_lease_revoked(request.lease_revoke().id());
   if (request.has_cluster_version_set()) follow_cluster_version(request.cluster_version_set().ver());
   answer(id, std::move(applied));
 }
@@ -341,11 +342,12 @@ void ApplyLoop::answer(std::uint64_t id, Applied applied) {
     if (!waiter) {
       // The client of another member sent the request, but this member is over its quota too. One alarm at a time is
       // enough.
-      if (!std::exchange(raising_no_space_, true)) ports_.raise_no_space([this] { post([](ApplyLoop& loop) { loop.raising_no_space_ = false; }); });
+      if (!std::exchange(raising_no_space_, true))
+        ports_.listener.raise_no_space([this] { post([](ApplyLoop& loop) { loop.raising_no_space_ = false; }); });
       return;
     }
     // The alarm must be active before the client gets the error.
-    ports_.raise_no_space([waiter = *std::move(waiter), result = std::move(applied.response)]() mutable {
+    ports_.listener.raise_no_space([waiter = *std::move(waiter), result = std::move(applied.response)]() mutable {
       base::Executor* home = waiter.home;
       home->post([done = std::move(waiter.done), result = std::move(result)]() mutable { done(std::move(result)); });
     });
@@ -361,7 +363,6 @@ void ApplyLoop::answer(std::uint64_t id, Applied applied) {
           held->first.home->post([held] { held->first.done(std::move(held->second)); });
         });
       });
-      ports_.wake();
     });
     return;
   }
@@ -389,7 +390,7 @@ void ApplyLoop::apply_conf_change(const raft::Entry& entry) {
   ports_.raft.conf_change_applied(std::move(change), entry.index);
   if (auto waiter = ports_.waiters.take(id))
     membership_answers_.emplace_back(*std::move(waiter), changed ? base::Result<ResponseMessage>(ResponseMessage{}) : changed.error());
-  if (removed) ports_.on_removed();
+  if (removed) ports_.listener.on_removed();
 }
 
 }  // namespace etcdpp::server

@@ -25,6 +25,7 @@ struct Loop : server::ApplyFixture {
   std::string failed;
   server::Failure failure{base::null_logger(), [this](const base::Error& error) { failed = error.message(); }};
   server::MemberState member;
+  server::ApplyListener listener;
   std::unique_ptr<server::ApplyLoop> loop;
 
   explicit Loop(std::uint64_t skipped_entry = 0) {
@@ -33,15 +34,7 @@ struct Loop : server::ApplyFixture {
                                                                         .waiters = waiters,
                                                                         .failure = failure,
                                                                         .member = member,
-                                                                        .on_published = [] {},
-                                                                        .on_applied = [](std::uint64_t, server::AnswerBatch&) {},
-                                                                        .wake = [] {},
-                                                                        .on_leader_entry = [](std::uint64_t) {},
-                                                                        .on_lease_revoked = [](lease::LeaseId) {},
-                                                                        .on_membership = [](const server::Membership&) {},
-                                                                        .on_removed = [] {},
-                                                                        .raise_no_space = [](std::move_only_function<void()>) {},
-                                                                        .wake_commit = [] {},
+                                                                        .listener = listener,
                                                                         .wal_directory = "/data/member/wal",
                                                                         .skipped_entry = skipped_entry});
   }

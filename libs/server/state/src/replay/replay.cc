@@ -37,7 +37,7 @@ class NoRaft final : public RaftPort {
 };
 
 /// What an apply loop needs around itself, in the order of the dependencies.
-class Replay::State {
+class Replay::State final : public ApplyListener {
  public:
   explicit State(const Options& options) : options_(options) {
     config_.data_dir = options.directory;
@@ -70,7 +70,8 @@ class Replay::State {
     applied_->store.publish(applied_->opened_index());
     loop_ = std::make_unique<ApplyLoop>(ApplyState(*applied_, {.lessor = lessor_, .quota = quota_, .clock = options_.clock, .logger = base::null_logger(), .metrics = metrics_,
                                                                .comparisons = comparisons_, .local_member_id = kReplayId, .max_learners = kAnyNumber}),
-                                        applied_->storage_version, ports());
+                                        applied_->storage_version,
+                                        ApplyLoop::Ports{raft_, waiters_, failure_, member_, *this});
     return {};
   }
 
@@ -166,21 +167,7 @@ class Replay::State {
     return may_apply;
   }
 
-  ApplyLoop::Ports ports() {
-    return {.raft = raft_,
-            .waiters = waiters_,
-            .failure = failure_,
-            .member = member_,
-            .on_published = [] {},
-            .on_applied = [](std::uint64_t, AnswerBatch&) {},
-            .wake = [] {},
-            .on_leader_entry = [](std::uint64_t) {},
-            .on_lease_revoked = [](lease::LeaseId) {},
-            .on_membership = [](const Membership&) {},
-            .on_removed = [] {},
-            .raise_no_space = [](std::move_only_function<void()>) {},
-            .wake_commit = [this] { commit_due_ = true; }};
-  }
+  void on_commit_due() override { commit_due_ = true; }
 
   base::Result<> commit() {
     while (true) {

@@ -25,6 +25,10 @@ class Mailbox {
  public:
   explicit Mailbox(std::size_t capacity_cost) : capacity_(capacity_cost) {}
 
+  /// For a receiver that does not sleep in wait(): each sender calls `wake` after it has added an item, without a lock.
+  /// Call this before anything is sent.
+  void wake_with(std::function<void()> wake) { wake_receiver_ = std::move(wake); }
+
   /// Returns false if the mailbox is closed or `cost` does not fit. An empty mailbox accepts an item of any cost.
   bool try_push(T item, std::size_t cost = 1) {
     bool wake;
@@ -36,6 +40,7 @@ class Mailbox {
       wake = std::exchange(sleeping_, false);
     }
     if (wake) ready_.notify_one();
+    if (wake_receiver_) wake_receiver_();
     return true;
   }
 
@@ -49,6 +54,7 @@ class Mailbox {
       wake = std::exchange(sleeping_, false);
     }
     if (wake) ready_.notify_one();
+    if (wake_receiver_) wake_receiver_();
   }
 
   /// Clears `out`, and moves all items into it in order. Returns true if there were any.
@@ -112,6 +118,7 @@ class Mailbox {
 
  private:
   const std::size_t capacity_;
+  std::function<void()> wake_receiver_;
   mutable std::mutex mutex_;
   std::condition_variable ready_;
   std::vector<T> items_ ETCDPP_GUARDED_BY(mutex_);

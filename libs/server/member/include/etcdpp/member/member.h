@@ -57,7 +57,7 @@ class VersionMonitor;
 /// Threads: each loop is stepped by one thread at a time, and two loops can run at the same time. Everything else can be
 /// called from any thread, and is for the owner and for the other members. Order of a stop: no more requests, stop(), the
 /// loops end, destroy the member. A stop or a crash at any moment loses nothing that was acknowledged.
-class Member final {
+class Member final : public RaftListener, public ApplyListener {
  public:
   struct Options {
     const config::Config& config;
@@ -71,8 +71,8 @@ class Member final {
     std::uint64_t seed = 0;
     /// Called when the durable state can no longer be trusted. The process must then end.
     std::function<void(const base::Error&)> on_failure;
-    /// Called when raft, apply or the task loop has work from other threads, such as commits and compactions.
-    std::function<void()> wake_core;
+    /// Called in any thread that has given work to raft, the WAL, apply or the task loop.
+    std::function<void()> wake_core = [] {};
     /// Called when the member is published and has no floor, so clients may be served.
     std::function<void()> on_ready;
     /// Called when an entry has removed this member from the cluster for ever. The process must then end.
@@ -121,11 +121,11 @@ class Member final {
   /// Steps all three once. This is for owners with a single thread.
   bool step_core();
 
-  /// Takes a message of raft from another member. Returns false if it was dropped, because too many are waiting. Then
-  /// wake the core. Threads: any.
+  /// Takes a message of raft from another member. Returns false if it was dropped, because too many are waiting.
+  /// Threads: any.
   bool receive(raft::Message message) { return raft_loop_->receive(std::move(message)); }
   /// Another member asks this one as the leader. The error is kNotPrimary if this member does not lead. `done` runs in any
-  /// thread. Then wake the core. Threads: any.
+  /// thread. Threads: any.
   void renew_lease_for_peer(lease::LeaseId id, Done<std::int64_t> done);
   void time_to_live_for_peer(const etcdserverpb::LeaseTimeToLiveRequest& request, Done<etcdserverpb::LeaseTimeToLiveResponse> done);
   /// Another member tells how much room it has. Threads: any.
@@ -136,7 +136,7 @@ class Member final {
   /// Begins a snapshot for another member, for which raft has asked Peers with a MsgSnap. `begun` runs in the commit loop,
   /// and must return soon. Afterwards, call snapshot_sent(). Threads: any.
   void send_snapshot(std::function<void(base::Result<OutgoingSnapshot>)> begun);
-  /// Whether the other member has taken the whole snapshot of this index. Call it once for each MsgSnap. Then wake the core.
+  /// Whether the other member has taken the whole snapshot of this index. Call it once for each MsgSnap.
   /// Threads: any.
   void snapshot_sent(raft::NodeId to, bool sent, raft::Index index) { raft_loop_->snapshot_sent(to, sent, index); }
   /// Call this at every heartbeat interval.
@@ -160,13 +160,13 @@ class Member final {
 
   /// What services get. None of them knows the member itself.
   Basics basics() { return {options_.config, options_.clock, options_.logger, *metrics_, failure_}; }
-  Cluster cluster() { return Cluster({state_, *proposer_, *read_indexer_, *raft_loop_, *apply_loop_, tasks_, options_.wake_core, peers(), *disk_monitor_}); }
-  Storage storage() { return Storage({views_, *event_log_, comparisons_, quota_, present_, *apply_loop_, *wal_loop_, options_.wake_core}); }
-  Lessors lessors() { return Lessors({tasks_, *primary_lessor_, lessor_, peers(), options_.wake_core}); }
+  Cluster cluster() {
+    return Cluster({state_, *proposer_, *read_indexer_, *raft_loop_, *apply_loop_, tasks_, peers(), *disk_monitor_});
+  }
+  Storage storage() { return Storage({views_, *event_log_, comparisons_, quota_, present_, *apply_loop_, *wal_loop_}); }
+  Lessors lessors() { return Lessors({tasks_, *primary_lessor_, lessor_, peers()}); }
 
   // The owner, the transport, the simulator and tests use the following functions.
-  /// Call this after you have put something into a mailbox of raft or apply.
-  void wake_core() { options_.wake_core(); }
   const config::Config& config() const { return options_.config; }
   const base::Clock& clock() const { return options_.clock; }
   /// The members that the promises named at the start, if it began under a floor. Its database does not tell them then.
@@ -209,7 +209,6 @@ class Member final {
   void assemble_disk_monitor();
   LocalDiskState local_disk_state() const;
   void update_disk_status_soon();
-  void led_first_entry(std::uint64_t term);
   /// What is due at a tick. `now` is the time of the tick.
   void run_due(base::Instant now);
   void compact_history();
@@ -218,9 +217,22 @@ class Member final {
   void dispose(std::shared_ptr<const void> large);
   /// Makes `state` the present one, and returns the old one.
   std::shared_ptr<AppliedState> use(std::shared_ptr<AppliedState> state);
-  /// Raises the NOSPACE alarm for this member. `then` runs in the task loop when the alarm is active.
-  void raise_no_space(std::move_only_function<void()> then) { cluster().raise_no_space(tasks_, std::move(then)); }
   Peers& peers() { return options_.peers ? *options_.peers : no_peers_; }
+
+  // The raft loop and the apply loop call these (listeners.cc).
+  void on_following() override;
+  void on_not_leading() override;
+  void on_floor_dropped() override;
+  void on_published() override { event_log_->publish(views_.revision()); }
+  void on_applied(std::uint64_t index, AnswerBatch& answers) override { read_indexer_->release(index, answers); }
+  std::shared_ptr<AppliedState> replace_state(std::shared_ptr<AppliedState> next) override;
+  void on_replaced(std::int64_t revision, std::shared_ptr<AppliedState> old) override;
+  void on_leader_entry(std::uint64_t term) override;
+  void on_lease_revoked(lease::LeaseId id) override;
+  void on_membership(const Membership& membership) override;
+  void on_removed() override;
+  void raise_no_space(std::move_only_function<void()> then) override;
+  void on_commit_due() override { committer_.wake(); }
 
   const Options options_;
   NoPeers no_peers_;

@@ -40,9 +40,9 @@ class Proposer final : public Waiters {
     base::Duration election_timeout{};
     AdmissionLimits admission{};
   };
-  /// `wake_core` is called when a write that has waited is admitted.
+  /// `wake` wakes the thread that steps the raft loop, which takes the proposals from here.
   Proposer(RequestIdGenerator& ids, MemberState& member, const base::Clock& clock, Limits limits,
-           std::function<void()> wake_core);
+           std::function<void()> wake);
 
   /// `request` is the encoded field `field` of an InternalRaftRequest. `done` gets the answer after the request was
   /// applied, or an error. kInboxFull means that nothing happened, and that you can try again later. Apply judges
@@ -93,6 +93,7 @@ class Proposer final : public Waiters {
   MemberState& member_;
   const base::Clock& clock_;
   const Limits limits_;
+  const std::function<void()> wake_;
   WriteQueue queue_;
   mutable std::mutex mutex_;  // queue_ may hold its own while it takes this one
   PendingWrites writes_ ETCDPP_GUARDED_BY(mutex_);

@@ -7,9 +7,9 @@
 
 #include <etcdpp/member/loops/peers.h>
 #include <etcdpp/member/loops/proposer.h>
+#include <etcdpp/member/loops/raft_policy.h>
+#include <etcdpp/member/loops/raft_report.h>
 #include <etcdpp/member/loops/read_indexer.h>
-#include <etcdpp/member/loops/standstill.h>
-#include <etcdpp/member/loops/succession.h>
 #include <etcdpp/member/loops/transfer_holds.h>
 #include <etcdpp/member/loops/wal_loop.h>
 #include <etcdpp/raft/node.h>
@@ -20,8 +20,20 @@
 
 namespace etcdpp::server {
 
-/// Owns raft (hops 5, 6 and 9 of a Put). Only handle_ready() decides what must be on disk before a message is sent, or
-/// before an entry is applied.
+/// What the raft loop tells its owner. The calls come from within a step, and must not wait.
+class RaftListener {
+ public:
+  virtual ~RaftListener() = default;
+  /// Another member leads now.
+  virtual void on_following() = 0;
+  /// This member is not the leader any more, or never was.
+  virtual void on_not_leading() = 0;
+  /// Raft has dropped the floor with which it began.
+  virtual void on_floor_dropped() = 0;
+};
+
+/// Steps raft, and hands out its Ready (hops 5, 6 and 9 of a Put). Only handle_ready() decides what must be on disk
+/// before a message is sent, or before an entry is applied. RaftPolicy decides about elections, and refuses messages.
 ///
 /// Threads: step() from one thread at a time, everything else from any thread. The other loops send their results as
 /// messages, so raft waits for none of them. Limits: the inbox of raft has a size in bytes. The member's own proposals
@@ -37,17 +49,10 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
     Failure& failure;
     base::Logger& logger;
     const base::Clock& clock;
-    base::Duration heartbeat_interval;
-    base::Duration election_timeout;
-    bool initial_election_tick_advance;
-    /// Called when another member leads now.
-    std::function<void()> on_following;
-    /// Called when this member is not the leader any more, or never was. The lessor is then demoted.
-    std::function<void()> on_not_leading;
-    /// What another member has told about its room.
-    std::function<DiskSpace(raft::NodeId)> disk_space_of;
-    /// Called once when raft has dropped the floor with which it began.
-    std::function<void()> on_floor_dropped;
+    const config::Config& config;
+    RaftListener& listener;
+    /// Wakes the thread that steps this loop.
+    std::function<void()> wake;
   };
 
   RaftLoop(raft::RawNode raw, std::unique_ptr<raft::MemoryStorage> storage, std::size_t inbox_bytes, Ports ports);
@@ -71,11 +76,9 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
   /// The process of another member has ended. If that member leads, this one helps to elect its successor. Threads: any.
   void process_ended(raft::NodeId id);
   /// No byte of this MsgProp has left this member. Its entries go to the next leader, or to the same one later. Threads: any.
-  void proposal_not_sent(const raft::Message& message);
-  /// Hands the leadership over to this voter, or, with kNone, to the connected one that has caught up, has the most room and the longest log. `done` runs in the thread
-  /// of the loop when the other leads. The errors are kNotLeader, kBadTransferee, and kTimeoutLeaderTransfer after the deadline. Threads: any.
-  /// With kNone, any new leader is a success, and the error comes as soon as raft has given the transfer up.
-  void move_leader(raft::NodeId to, base::Instant deadline, Done<void> done);
+  void proposal_not_sent(const raft::Message& message) { ports_.proposer.not_sent(message); }
+  /// Threads: any. The answer comes in the thread of the loop.
+  void transfer_leadership(RaftPolicy::Transfer transfer);
 
   /// Offers a snapshot whose database is ready to be installed. It is committed state, so it is offered in the name of the
   /// present leader, even if another one has sent it. `decided` gets whether raft accepts it, or kNoLeader. If the loop
@@ -103,25 +106,18 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
   void proposal_refused(const raft::Proposal&, const base::Error&) override {}
   void message_refused(raft::NodeId from, raft::MessageType type, const base::Error& why) override;
   bool admits(const raft::Message& message) override;
-  void append_durable(std::vector<raft::Message> responses) override;
+  void append_durable(std::vector<raft::Message> responses) override { route(std::move(responses)); }
   void conf_change_applied(raft::ConfChange change, std::uint64_t entry_index) override;
-  void apply_done(std::vector<raft::Message> responses) override;
+  void apply_done(std::vector<raft::Message> responses) override { route(std::move(responses)); }
   void answer_later(Waiter waiter, base::Result<ResponseMessage> result) override;
 
  private:
+  void save(raft::Message append);
   void route(std::vector<raft::Message> responses);
   void soft_state_changed(const raft::SoftState& state);
-  /// Updates MemberState::quorum_wait.
-  void measure_quorum_wait(base::Instant now);
-  /// Shortens the first election timeout, as soon as enough peers are connected for an election.
-  void advance_first_election();
-  /// Counts and logs the heartbeats of a leader that has had no tick for this long, if they are late.
-  void note_late_heartbeats(base::Duration silence, std::size_t followers);
   /// Up to where another member has the log of this leader.
   std::optional<raft::Index> match_of(raft::NodeId id);
   void compact_now(std::uint64_t index, std::uint64_t catchup);
-  /// Answers the moves of the leadership that have succeeded or have taken too long.
-  void settle_moves(base::Instant now);
 
   std::unique_ptr<raft::MemoryStorage> storage_;
   raft::Node node_;
@@ -129,22 +125,10 @@ class RaftLoop final : public raft::NodeOwner, public StorageAcknowledgements, p
   WalLoop* wal_ = nullptr;
   ApplyLoop* apply_ = nullptr;
   AnswerBatch answers_;
-  Standstill standstill_;
-  Succession succession_;
-  base::Instant last_tick_ = ports_.clock.now();
-  int ticks_to_await_peers_;  // see advance_first_election()
-  base::Instant quorum_wait_began_ = last_tick_;
-  raft::Index committed_at_last_tick_ = 0;
+  RaftPolicy policy_{node_.raw(), *storage_, ports_.peers, ports_.config, ports_.logger};
+  RaftReport report_{node_.raw(), ports_.config, ports_.member, ports_.failure, ports_.logger, ports_.clock.now()};
   std::uint64_t compacted_to_ = 0;
   bool under_floor_ = node_.raw().floor().has_value();
-  struct Move {
-    raft::NodeId to;
-    bool to_any;  // the caller has not chosen the successor
-    raft::Term term;
-    base::Instant deadline;
-    Done<void> done;
-  };
-  std::vector<Move> moves_;
 };
 
 }  // namespace etcdpp::server

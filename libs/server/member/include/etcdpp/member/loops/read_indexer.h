@@ -38,9 +38,9 @@ class ReadIndexer {
   using StartRound = std::function<bool(base::SharedBytes context)>;
 
   /// A context consists of an id and of `seed`, a random number of this process. So it differs from those of other members and of
-  /// earlier processes, even where the ids are the same.
+  /// earlier processes, even where the ids are the same. `wake` wakes the thread that steps the raft loop.
   ReadIndexer(RequestIdGenerator& ids, const base::Clock& clock, StartRound start_round,
-              base::Logger& logger = base::null_logger(), std::uint64_t seed = 0);
+              base::Logger& logger = base::null_logger(), std::uint64_t seed = 0, std::function<void()> wake = [] {});
 
   /// What a read waits for.
   enum class Until {
@@ -94,6 +94,7 @@ class ReadIndexer {
   const base::Clock& clock_;
   const StartRound start_round_;
   base::Logger& logger_;
+  const std::function<void()> wake_;
 
   std::mutex mutex_;
   std::vector<Read> gathered_ ETCDPP_GUARDED_BY(mutex_);

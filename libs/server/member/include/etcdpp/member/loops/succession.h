@@ -1,6 +1,7 @@
 #pragma once
 
 #include <deque>
+#include <optional>
 
 #include <etcdpp/base/clock.h>
 #include <etcdpp/base/logger.h>
@@ -30,18 +31,18 @@ class Succession {
   static constexpr std::size_t kMaxEarlyRequests = 16;
 
   /// All arguments must outlive this object.
-  Succession(raft::RawNode& raft, Peers& peers, const base::Clock& clock, base::Logger& logger,
-             base::Duration election_timeout)
-      : raft_(raft), peers_(peers), clock_(clock), logger_(logger), election_timeout_(election_timeout) {}
+  Succession(raft::RawNode& raft, const Peers& peers, base::Logger& logger, base::Duration election_timeout)
+      : raft_(raft), peers_(peers), logger_(logger), election_timeout_(election_timeout) {}
 
   /// Forgets the leader and begins. `sync` is what an fdatasync of the log takes. Returns the time when this gives up,
   /// and leaves the rest to raft's ordinary election.
-  base::Instant begin(base::Duration sync);
+  base::Instant begin(base::Instant now, base::Duration sync);
   /// Whether raft may see this message of another member.
-  bool admits(const raft::Message& message);
-  /// Asks for votes if that is due, and returns whether it did. Call it after each step of raft. It uses
-  /// Peers::wake_at() to be called in time.
-  bool step();
+  bool admits(const raft::Message& message, base::Instant now);
+  /// Asks for votes if that is due, and returns whether it did. Call it after each step of raft.
+  bool step(base::Instant now);
+  /// The time at which step() must be called next, if that has changed since the last call.
+  std::optional<base::Instant> take_alarm();
   /// Whether this has begun, and has neither led to a leader nor given up.
   bool under_way() const { return running_ && raft_.soft_state().lead == raft::kNone; }
 
@@ -51,12 +52,11 @@ class Succession {
     base::Instant arrived;
   };
 
-  bool weigh_rival(const raft::Message& request);
-  void keep_quiet_for(base::Duration time);
+  bool weigh_rival(const raft::Message& request, base::Instant now);
+  void keep_quiet_until(base::Instant time);
 
   raft::RawNode& raft_;
-  Peers& peers_;
-  const base::Clock& clock_;
+  const Peers& peers_;
   base::Logger& logger_;
   const base::Duration election_timeout_;
   std::deque<EarlyRequest> early_requests_;
@@ -68,7 +68,7 @@ class Succession {
   base::Duration voting_{};  // the time that the next election gets; each one that fails doubles it
   base::Instant next_attempt_{};
   base::Instant quiet_until_{};  // somebody else may be winning until then
-  base::Instant alarm_{};        // the last argument of wake_at()
+  base::Instant alarm_{};        // the last result of take_alarm()
   base::Instant until_{};
 };
 

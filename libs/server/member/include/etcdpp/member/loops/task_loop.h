@@ -15,11 +15,14 @@ namespace etcdpp::server {
 /// automatic compactions, and the answers to its own proposals. No task waits for the log or for apply, so a large entry
 /// delays none of them.
 ///
-/// Threads: post() from any thread; then wake the core. step() from one thread at a time. Limit: each task belongs to an
+/// Threads: post() from any thread. step() from one thread at a time. Limit: each task belongs to an
 /// open call, to a tick or to a proposal of the member itself, and these are limited.
 class TaskLoop final : public base::Executor {
  public:
-  explicit TaskLoop(const base::Clock& clock) : clock_(clock) {}
+  /// `wake` wakes the thread that steps this loop.
+  explicit TaskLoop(const base::Clock& clock, std::function<void()> wake = {}) : clock_(clock) {
+    mailbox_.wake_with(std::move(wake));
+  }
 
   void post(base::Task task) override { mailbox_.push_always(std::move(task)); }
   bool is_current() const override { return false; }

@@ -50,9 +50,9 @@ class SnapshotStorage {
 /// raft takes no further entries while room() is kNone.
 class WalLoop {
  public:
-  /// `promises` is null, or agrees with the log.
+  /// `promises` is null, or agrees with the log. `wake` wakes the thread that steps this loop.
   WalLoop(std::unique_ptr<wal::Wal> log, StorageAcknowledgements& acknowledgements, SnapshotStorage& snapshots, const base::Clock& clock,
-          std::unique_ptr<repair::PromiseFile> promises = nullptr);
+          std::unique_ptr<repair::PromiseFile> promises = nullptr, std::function<void()> wake = [] {});
 
   /// Once `detector` has found deleted files, the loop discards its work and acknowledges nothing. A write that fails
   /// after a deletion is then not an error of step(). Call this before the first step.
@@ -116,6 +116,7 @@ class WalLoop {
   };
   using Work = std::variant<raft::Message, Release, Amendment>;
 
+  void send(Work work, bool awaited = true);
   base::Result<bool> write_queued();
   /// Whether this message must not wait for the next one.
   bool is_awaited(const raft::Message& message);
@@ -135,6 +136,7 @@ class WalLoop {
   SnapshotStorage& snapshots_;
   const base::Clock& clock_;
   base::Mailbox<Work> mailbox_;
+  const std::function<void()> wake_;
   DeletionDetector* deletion_ = nullptr;
   std::atomic<base::Instant> step_began_{base::Instant::max()};
   std::atomic<bool> stalled_recently_{false};

@@ -33,7 +33,6 @@ class Cluster {
     RaftLoop& raft;
     const ApplyLoop& apply;
     TaskLoop& tasks;
-    const std::function<void()>& wake_core;
     const Peers& peers;
     const DiskMonitor& disk_monitor;
   };
@@ -53,13 +52,11 @@ class Cluster {
   /// What raft knows, for the operator. `reply` runs in the thread of the raft loop.
   void raft_status(std::function<void(raft::Status)> reply) const;
 
-  /// See RaftLoop::move_leader(). `done` runs in the thread of the raft loop.
+  /// See RaftPolicy::Transfer. `done` runs in the thread of the raft loop.
   void move_leader(raft::NodeId to, base::Instant deadline, Done<void> done) const;
 
   /// Runs `task` in `home` after one of the next ticks. A request that has not reached a leader uses this to try again.
   void retry_later(base::Executor& home, base::Task task) const;
-  /// The I/O threads of clients run the loops after each turn. Any other thread calls this after a proposal or a read.
-  void wake_core() const { parts_.wake_core(); }
 
   /// Brings writes into the log.
   Proposer& proposer() const { return parts_.proposer; }

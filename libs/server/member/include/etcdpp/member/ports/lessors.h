@@ -25,15 +25,11 @@ class Lessors {
     PrimaryLessor& primary;
     SharedLessor& lessor;
     Peers& peers;
-    const std::function<void()>& wake_core;
   };
   explicit Lessors(const Parts& parts) : parts_(parts) {}
 
   /// Runs a task in the task loop. A task that continues in another one posts that to tasks() itself.
-  void post(base::Task task) const {
-    parts_.tasks.post(std::move(task));
-    parts_.wake_core();
-  }
+  void post(base::Task task) const { parts_.tasks.post(std::move(task)); }
 
   TaskLoop& tasks() const { return parts_.tasks; }
   PrimaryLessor& primary() const { return parts_.primary; }

@@ -32,7 +32,6 @@ class Storage {
     const PresentState& present;
     ApplyLoop& apply;
     const WalLoop& log;
-    const std::function<void()>& wake_core;
   };
   explicit Storage(const Parts& parts) : parts_(parts) {}
 

@@ -39,6 +39,32 @@ class RaftPort {
   virtual void answer_later(Waiter waiter, base::Result<ResponseMessage> result) = 0;
 };
 
+/// What the apply loop tells its owner. The calls come from within a step, and must not wait.
+class ApplyListener {
+ public:
+  virtual ~ApplyListener() = default;
+  /// A View was published, so the event log has new events. No answer has been sent yet.
+  virtual void on_published() {}
+  /// Follows that: reads that have waited for this index add their answers.
+  virtual void on_applied(std::uint64_t /*index*/, AnswerBatch& /*answers*/) {}
+  /// Makes the state from a snapshot the present one, and returns the old one. Its View is not published yet.
+  virtual std::shared_ptr<AppliedState> replace_state(std::shared_ptr<AppliedState> /*next*/) { return nullptr; }
+  /// Its View is published, and the events up to `revision` are not in the event log. Destroying `old` may take long.
+  virtual void on_replaced(std::int64_t /*revision*/, std::shared_ptr<AppliedState> /*old*/) {}
+  /// The first entry of this leader's term has been applied.
+  virtual void on_leader_entry(std::uint64_t /*term*/) {}
+  /// A lease and its keys have been removed.
+  virtual void on_lease_revoked(lease::LeaseId /*id*/) {}
+  /// Other facts about the members are published. This is also called at the start.
+  virtual void on_membership(const Membership& /*membership*/) {}
+  /// An entry has removed this member from the cluster.
+  virtual void on_removed() {}
+  /// A request exceeds the quota, and there is no alarm yet. `then` must run when the alarm is raised.
+  virtual void raise_no_space(std::move_only_function<void()> /*then*/) {}
+  /// The commit loop has work, because a buffer was frozen or deletions are due.
+  virtual void on_commit_due() {}
+};
+
 /// Applies committed entries in their order, each exactly once (hop 10 of a Put). The consistent index tells which
 /// entries are new. The loop owns everything that an entry may change: the write side of mvcc, the lessor, the
 /// membership, the alarms and the users.
@@ -60,31 +86,9 @@ class ApplyLoop {
     Waiters& waiters;
     Failure& failure;
     MemberState& member;
-    /// Called after a View is published, and before answers are sent: the event log has new events.
-    std::function<void()> on_published;
-    /// Called after that: reads that have waited for this index add their answers.
-    std::function<void(std::uint64_t index, AnswerBatch& answers)> on_applied;
-    /// Makes the state from a snapshot the present one, and returns the old one. Called before its View is published.
-    std::function<std::shared_ptr<AppliedState>(std::shared_ptr<AppliedState> next)> replace_state{};
-    /// Destroys the old state. That takes long if it is large.
-    std::function<void(std::shared_ptr<void> old)> dispose{};
-    /// Called after its View is published: the events up to `revision` are not in the event log.
-    std::function<void(std::int64_t revision)> on_replaced{};
-    /// Called in another thread, when it has posted a task.
-    std::function<void()> wake{};
-    /// Called when the first entry of this leader's term has been applied. The owner then promotes the lessor, and
-    /// publishes the member and the version.
-    std::function<void(std::uint64_t term)> on_leader_entry;
-    /// Called when a lease and its keys have been removed.
-    std::function<void(lease::LeaseId id)> on_lease_revoked;
-    /// Called when other facts about the members are published, and at the start.
-    std::function<void(const Membership& membership)> on_membership;
-    /// Called when an entry has removed this member from the cluster.
-    std::function<void()> on_removed;
-    /// Called when a request exceeds the quota and there is no alarm yet. `then` must run when the alarm is raised.
-    std::function<void(std::move_only_function<void()> then)> raise_no_space;
-    /// Called when the commit loop has work, because a buffer was frozen or deletions are due.
-    std::function<void()> wake_commit;
+    ApplyListener& listener;
+    /// Wakes the thread that steps this loop.
+    std::function<void()> wake = [] {};
     /// The directory that the message names if an entry cannot be applied.
     std::string wal_directory{};
     /// The value of --force-skip-entry: the entry to skip if it cannot be applied. 0 means none.
@@ -96,6 +100,11 @@ class ApplyLoop {
   /// Takes a MsgStorageApply.
   void commit(raft::Message message) { mailbox_.push_always(Work(std::move(message))); }
   void post(Task task) { mailbox_.push_always(Work(std::move(task))); }
+  /// Asks for a step, because a commit has ended or a reader has left. Threads: any.
+  void wake() {
+    woken_ = true;
+    ports_.wake();
+  }
 
   /// A snapshot from another member is durable. `next` replaces the state, and the entries that it contains and that wait
   /// here are left out. Threads: the log loop, before raft hears that the snapshot is durable.
@@ -112,7 +121,7 @@ class ApplyLoop {
   /// Whether entries wait until the database has room for their changes. Threads: any.
   bool waits_for_commit() const { return waits_for_commit_.load(std::memory_order_relaxed); }
   /// Whether nothing has arrived since the last step. Threads: any.
-  bool idle() const { return mailbox_.empty(); }
+  bool idle() const { return !woken_ && mailbox_.empty(); }
 
   /// Call this at each tick. It gives the loop work if a commit or the end of a wait is due. Threads: any.
   void tick(base::Instant now);
@@ -166,6 +175,7 @@ class ApplyLoop {
   Ports ports_;
   Applier applier_;
   base::Mailbox<Work> mailbox_{std::numeric_limits<std::size_t>::max()};
+  std::atomic<bool> woken_{true};
 
   // Only step() uses this.
   std::vector<Work> taken_;
