@@ -1,5 +1,7 @@
 #include <etcdpp/usage/codec.h>
 
+#include <algorithm>
+
 #include <doctest/doctest.h>
 
 #include <limits>
@@ -25,7 +27,8 @@ TEST_CASE("usage: the responses of threads add up, and a lease belongs to its la
   CHECK(sum->total().calls == 6);
   CHECK(sum->total().leases == 1);
   CHECK(combine({*sum, *sum}).total().leases == 1);
-  CHECK(sum->client_with_most(&Counts::leases)->client->text() == "b:2 (user \\xff\\x1b, agent)");
+  const auto holder = std::ranges::max_element(sum->clients, {}, [](const auto& row) { return row.counts.leases; });
+  CHECK(holder->client->text() == "b:2 (user \\xff\\x1b, agent)");
   CHECK(sum->clients.at(0).client->member == "m1");
   REQUIRE(sum->writes.size() == 1);
   CHECK(sum->busiest_prefix()->prefix == "/\xff/");

@@ -15,14 +15,6 @@ namespace {
 /// For the ranking, this many bytes weigh as much as one small call.
 constexpr double kBytesPerCall = 2048;
 
-template <typename Measure>
-const ClientRow* named_client_with_most(const std::vector<ClientRow>& rows, const Measure& measure) {
-  const ClientRow* best = nullptr;
-  for (const ClientRow& row : rows)
-    if (!row.client->address.empty() && measure(row.counts) > (best ? measure(best->counts) : 0.0)) best = &row;
-  return best;
-}
-
 }  // namespace
 
 std::string Client::text() const {
@@ -47,12 +39,12 @@ Counts Report::total() const {
   return sum;
 }
 
-const ClientRow* Report::client_with_most(double Counts::* counter) const {
-  return named_client_with_most(clients, [counter](const Counts& counts) { return counts.*counter; });
-}
-
 const ClientRow* Report::busiest_client() const {
-  return named_client_with_most(clients, [](const Counts& counts) { return counts.traffic_weight(); });
+  const ClientRow* best = nullptr;
+  for (const ClientRow& row : clients)
+    if (!row.client->address.empty() && row.counts.traffic_weight() > (best ? best->counts.traffic_weight() : 0.0))
+      best = &row;
+  return best;
 }
 
 const PrefixRow* Report::busiest_prefix() const {

@@ -98,8 +98,6 @@ struct Report {
   bool congested() const { return congested_seconds >= 5; }
   /// The sum over all clients.
   Counts total() const;
-  /// The client with the most of a counter, such as `&Counts::leases`. Null if no named client has any.
-  const ClientRow* client_with_most(double Counts::* counter) const;
   /// The named client with the most traffic, whatever it holds. It may be null.
   const ClientRow* busiest_client() const;
   /// The heaviest row of `reads`, `writes` and `events`. It may be null.
