@@ -4,12 +4,11 @@
 #include <charconv>
 
 #include <etcdpp/base/rfc3339.h>
-#include <etcdpp/proto/wire.h>
 #include <etcdpp/wal/errc.h>
 #include <etcdpp/wal/file_window.h>
+#include <etcdpp/wal/interpreter.h>
 
 #include "log_reader.h"
-#include "replay.h"
 
 namespace etcdpp::wal {
 
@@ -34,29 +33,17 @@ std::optional<Number> decimal(std::string_view word) {
   return value;
 }
 
-/// Whether an entry is none that changes the members.
-bool is_normal(base::BytesView bytes) {
-  std::uint64_t type = 0;
-  proto::WireReader reader(bytes);
-  while (reader.next())
-    if (reader.number() == 1 && reader.is_varint()) type = reader.varint();
-  return type == 0;
-}
-
 /// Follows the indices of a segment, to notice where entries are missing before others.
 class IndexWatch {
  public:
   explicit IndexWatch(const SegmentId& id) : last_(id.index == 0 ? 0 : id.index - 1), first_segment_(id.sequence == 0) {}
 
-  void add(const Record& record) {
-    if (record.type == static_cast<std::int64_t>(RecordType::kEntry)) {
-      const std::uint64_t index = entry_index(record.data);
-      if (index > last_ + 1) needed_ = index - 1;
-      last_ = index;
-      normal_seen_ = normal_seen_ || is_normal(record.data);
-    } else if (record.type == static_cast<std::int64_t>(RecordType::kSnapshot)) {
-      const auto marker = decode_marker(record.data);
-      if (!marker || marker->index == 0) return;
+  void add(const Interpreter::Step& step) {
+    if (const auto& entry = step.entry) {
+      if (entry->index > last_ + 1) needed_ = entry->index - 1;
+      last_ = entry->index;
+      normal_seen_ = normal_seen_ || entry->type == raft::EntryType::kNormal;
+    } else if (const auto& marker = step.marker; marker && marker->index != 0) {
       // Otherwise, the first leader's own entry comes before the first marker. The keys of a restored member are in its database alone.
       const bool restored = first_segment_ && !normal_seen_;
       if (marker->index > last_ || restored) needed_ = marker->index;
@@ -108,16 +95,17 @@ base::Result<SegmentFacts> read_segment(base::Env& env, const std::string& path,
   ETCDPP_ASSIGN(segments[0].file, env.open(path, base::OpenMode::kReadOnly));
   LogReader reader(segments);
   SegmentFacts facts;
+  Interpreter log;
   IndexWatch indices(id);
   std::uint64_t records = 0;
   for (LogReader::Item item;; ++records) {
     ETCDPP_ASSIGN(const bool more, reader.next(item));
     if (!more) break;
     if (records == 0) facts.first_checksum = item.record.crc;
-    if (item.record.type == static_cast<std::int64_t>(RecordType::kMetadata)) facts.owner = decode_metadata(item.record.data).value_or(Metadata{});
-    indices.add(item.record);
+    indices.add(log.add(item.record));
   }
   if (records == 0) return base::Error(Errc::kUnexpectedEof, path + " has no record");
+  facts.owner = log.metadata().value_or(Metadata{});
   facts.last_checksum = reader.crc();
   facts.needed_database = indices.needed();
   facts.last_index = indices.last();

@@ -37,6 +37,7 @@ base::Result<> PageWriter::write(base::BytesView bytes) {
       bytes.remove_prefix(whole_pages);
     }
   }
+  ETCDPP_ASSERT(buffered_ + bytes.size() <= kBufferSize + kPageSize, "the rest fits into the buffer");
   if (!bytes.empty()) std::memcpy(buffer_.get() + buffered_, bytes.data(), bytes.size());
   buffered_ += bytes.size();
   return {};

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include <etcdpp/base/storage_fault.h>
-#include <etcdpp/proto/raft_codec.h>
 #include <etcdpp/wal/errc.h>
+#include <etcdpp/wal/interpreter.h>
 
 #include "log_reader.h"
 #include "unbegun_segment.h"
@@ -12,11 +12,6 @@
 namespace etcdpp::wal {
 
 namespace {
-
-/// No checksum covers the type of a record. If it changes, the field that is read as the term is 0 or a member's id.
-bool is_plausible(raft::Term term) {
-  return term != 0 && term < raft::Term{1} << 48;
-}
 
 /// Unlike begun_segments(), this accepts gaps.
 base::Result<std::vector<std::string>> remaining_segments(base::Env& env, const std::string& directory) {
@@ -98,43 +93,33 @@ class RemainsReader {
     if (found_.damage.empty()) found_.damage = std::move(what);
     found_.hard_state = {};
     knows_end_ = continues_ = false;
-    last_index_.reset();
+    log_ = {};
   }
 
   /// These return false if the record cannot be right.
   bool add(const Record& record) {
-    switch (static_cast<RecordType>(record.type)) {
-      case RecordType::kCrc:
-        return true;
-      case RecordType::kMetadata: {
-        const std::optional<Metadata> owner = decode_metadata(record.data);
-        if (!found_.owner) found_.owner = owner;
-        return owner && owner == found_.owner;
-      }
-      case RecordType::kState: {
-        const auto state = proto::decode_hard_state(record.data);
-        if (!state || !is_plausible(state->term) || state->term < found_.hard_state.term) return false;
-        found_.hard_state = *state;
-        found_.highest_term = std::max(found_.highest_term, state->term);
-        return true;
-      }
-      case RecordType::kEntry: {
-        auto entry = proto::decode_entry(record.data);
-        return entry && add_entry(std::move(*entry));
-      }
-      case RecordType::kSnapshot: {
-        const std::optional<SnapshotMarker> marker = decode_marker(record.data);
-        return marker && add_marker(*marker);
-      }
+    using enum Interpreter::Meaning;
+    const auto [meaning, entry, marker] = log_.add(record);
+    if (entry) return (meaning != kEntryAfterGap || entry->index <= highest_marker_ + 1) && add_entry(*entry);
+    if (marker) return add_marker(*marker);
+    if (meaning == kHardState) {
+      if (log_.state().term < found_.hard_state.term || !add_term(log_.state().term)) return false;
+      found_.hard_state = log_.state();
     }
-    return false;
+    if (meaning != kOwner) return meaning == kHardState || meaning == kNothing;
+    if (!found_.owner) found_.owner = log_.metadata();
+    return found_.owner == log_.metadata();
   }
 
-  bool add_entry(raft::Entry entry) {
-    if (!is_plausible(entry.term) || (last_index_ && entry.index > std::max(*last_index_, highest_marker_) + 1))
-      return false;
-    found_.highest_term = std::max(found_.highest_term, entry.term);
-    last_index_ = entry.index;
+  /// No checksum covers the type of a record. If it changes, the field that is read as the term is 0 or a member's id.
+  bool add_term(raft::Term term) {
+    if (term == 0 || term >= raft::Term{1} << 48) return false;
+    found_.highest_term = std::max(found_.highest_term, term);
+    return true;
+  }
+
+  bool add_entry(const EntryFields& entry) {
+    if (!add_term(entry.term)) return false;
     end_ = {entry.term, entry.index};
     knows_end_ = true;
     if (!applied_) return true;
@@ -142,14 +127,13 @@ class RemainsReader {
     const raft::Index place = std::max(entry.index, *applied_ + 1) - (*applied_ + 1);
     continues_ = place == 0 || (continues_ && place <= rest_.size());
     rest_.resize(continues_ ? place : 0);
-    if (continues_ && entry.index > *applied_) rest_.push_back(std::move(entry));
+    if (continues_ && entry.index > *applied_) rest_.push_back(entry.copy());
     return true;
   }
 
   bool add_marker(const SnapshotMarker& marker) {
     if (marker.index == 0) return marker.term == 0;
-    if (!is_plausible(marker.term)) return false;
-    found_.highest_term = std::max(found_.highest_term, marker.term);
+    if (!add_term(marker.term)) return false;
     highest_marker_ = std::max(highest_marker_, marker.index);
     if (std::pair(marker.term, marker.index) <= end_) return true;
     // The log continues after the snapshot of another member.
@@ -161,8 +145,8 @@ class RemainsReader {
   const std::optional<raft::Index> applied_;
   Remains found_;
   std::optional<std::uint32_t> checksum_;  // at the end of the segment before
-  std::optional<raft::Index> last_index_;
-  raft::Index highest_marker_ = 0;
+  Interpreter log_;                        // of the records since the last hole
+  raft::Index highest_marker_ = 0;         // also of those before it
   std::pair<raft::Term, raft::Index> end_{};
   bool knows_end_ = true;
   bool continues_ = false;

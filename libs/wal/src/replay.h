@@ -2,14 +2,12 @@
 
 #include <vector>
 
+#include <etcdpp/wal/interpreter.h>
 #include <etcdpp/wal/wal.h>
 
 #include "log_reader.h"
 
 namespace etcdpp::wal {
-
-/// The index in the data of an entry record, or 0 if it cannot be read.
-std::uint64_t entry_index(base::BytesView bytes);
 
 /// Builds the state of a log from its records, beginning after a marker.
 class Replay {
@@ -19,19 +17,26 @@ class Replay {
   base::Result<> add(const LogReader::Item& item);
 
   /// The last index of the log: that of its last entry, or of the start marker.
-  std::uint64_t end_index() const { return result.entries.empty() ? start_.index : result.entries.back().index; }
+  std::uint64_t end_index() const { return entries_are_replaced() ? start_.index : last_read(); }
   /// Returns an error if the log ends before something that was once synced.
   base::Result<> check_end(std::uint64_t consistent_index, const std::string& where) const;
 
-  ReadResult result;
-  base::Bytes metadata;  ///< as it is in the log
+  /// Call this once, after the last record.
+  ReadResult take_result();
+
+  Interpreter log;
   bool start_found = false;
   std::uint64_t newest_index = 0;
 
  private:
+  std::uint64_t last_read() const { return start_.index + entries_.size(); }
+  bool entries_are_replaced() const { return replaced_ && log.state().commit <= start_.index; }
+
   const SnapshotMarker start_;
-  /// The highest marker that the entries reached, or must have reached, because a sole voter never receives a snapshot.
-  std::uint64_t marked_ = 0;
+  std::vector<raft::Entry> entries_;
+  /// An entry or a snapshot up to the start has replaced `entries_`, and no new entry has followed the start since. If
+  /// they came back, the log would end in an old term, and the member could elect a leader without committed entries.
+  bool replaced_ = false;
 };
 
 }  // namespace etcdpp::wal

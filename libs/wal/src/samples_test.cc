@@ -14,7 +14,6 @@
 #include <support/recorded_sample.h>
 
 #include "log_reader.h"
-#include "replay.h"
 
 using namespace etcdpp;
 using wal::Errc;

@@ -41,6 +41,7 @@ base::Result<> Wal::append_record(RecordType type, base::BytesView head, base::B
 
 // The data of a seal stay outside the chain of checksums, because etcd does not look at them.
 base::Result<> Wal::append_seal() {
+  ETCDPP_ASSERT(secret_.has_value(), "only a segment that begins with a seal gets further ones");
   ETCDPP_ASSERT(writer_->offset() == writer_->flushed_offset() || has_bug(KnownBug::kSealBeforeSync), "no unwritten record precedes a seal");
   const Seal seal{*secret_, static_cast<std::uint32_t>(held_.back().sequence), static_cast<std::uint32_t>(writer_->offset())};
   ETCDPP_TRY(append_frame(RecordType::kCrc, encode_seal(seal), {}));
@@ -51,6 +52,7 @@ base::Result<> Wal::append_seal() {
 }
 
 base::Result<> Wal::append_frame(RecordType type, base::BytesView head, base::BytesView payload) {
+  ETCDPP_ASSERT(!poisoned_, "nothing is written after a failed write or sync");
   const std::size_t data_size = head.size() + payload.size();
   const std::size_t size = frame_size(type, crc_, data_size);
   char* frame = writer_->reserve(size);
@@ -152,6 +154,7 @@ base::Result<> Wal::save_snapshot(const SnapshotMarker& marker) {
 }
 
 base::Result<> Wal::flush_and_sync() {
+  ETCDPP_ASSERT(!poisoned_, "a failed sync is never repeated");
   if (has_bug(KnownBug::kSealBeforeSync) && secret_) ETCDPP_TRY(append_seal());
   ETCDPP_TRY(writer_->flush());
   ETCDPP_ASSERT(writer_->offset() == writer_->flushed_offset(), "a sync covers every appended record");
@@ -197,6 +200,7 @@ base::Result<> Wal::begin_segment(Preallocator::Prepared prepared) {
   ETCDPP_TRY(append_heads());
   ETCDPP_TRY(append_hard_state(last_state_));
   ETCDPP_TRY(flush_and_sync());
+  ETCDPP_ASSERT(writer_->flushed_offset() % kLengthWordSize == 0, "frames are aligned, so a length word is not torn");
 
   const std::string path = directory_ + "/" + tail_name();
   ETCDPP_TRY(env_.rename(prepared.path, path));

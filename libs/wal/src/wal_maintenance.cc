@@ -36,7 +36,7 @@ base::Result<> replay_directory(base::Env& env, const std::string& directory, st
   ETCDPP_ASSIGN(const std::vector<std::string> names, segments_from(env, directory, from));
   ETCDPP_ASSIGN(const std::vector<OpenSegment> segments, open_segments(env, directory, names, base::OpenMode::kReadOnly));
   ETCDPP_TRY(replay_tolerantly(segments, replay));
-  if (replay.metadata.empty()) return base::Error(Errc::kMetadataMissing, directory);
+  if (replay.log.metadata_bytes().empty()) return base::Error(Errc::kMetadataMissing, directory);
   return {};
 }
 
@@ -88,7 +88,7 @@ base::Result<Marks> find_marks(const std::vector<OpenSegment>& segments, LogRead
       if (!state) return base::Error(Errc::kBadRecord, "hard state " + reader.position() + behind());
       found.commit = state->commit;
     } else if (item.record.type == static_cast<std::int64_t>(RecordType::kEntry)) {
-      index = entry_index(item.record.data);
+      index = entry_fields(item.record.data).value_or(EntryFields{}).index;
     }
   }
   return found;
@@ -207,14 +207,14 @@ base::Result<ReadResult> read_all(base::Env& env, const std::string& directory, 
   ETCDPP_TRY(replay_directory(env, directory, start.index, replay));
   if (!replay.start_found)
     return base::Error(Errc::kSnapshotNotFound, "index " + std::to_string(start.index) + ", term " + std::to_string(start.term));
-  return std::move(replay.result);
+  return replay.take_result();
 }
 
 base::Result<ReadResult> read_as_open(base::Env& env, const std::string& directory, const SnapshotMarker& start, std::uint64_t consistent_index) {
   Replay replay(start);
   ETCDPP_TRY(replay_directory(env, directory, start.index, replay));
   ETCDPP_TRY(replay.check_end(consistent_index, "in " + directory));
-  return std::move(replay.result);
+  return replay.take_result();
 }
 
 base::Result<bool> repair(base::Env& env, const std::string& directory, base::Logger& logger) {

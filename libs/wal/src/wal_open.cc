@@ -51,7 +51,8 @@ base::Result<Wal::Opened> Wal::open_once(base::Env& env, const std::string& dire
       base::Error error = next.error();
       error.context += ", after entry " + std::to_string(replay.newest_index);
       // This check comes before anything is cut off, because the torn frame may hide more than a crash can take.
-      if (error.code == Errc::kUnexpectedEof && replay.metadata.empty()) return base::Error(Errc::kMetadataMissing, error.message());
+      if (error.code == Errc::kUnexpectedEof && replay.log.metadata_bytes().empty())
+        return base::Error(Errc::kMetadataMissing, error.message());
       if (error.code == Errc::kUnexpectedEof && !open_options.force)
         ETCDPP_TRY(replay.check_end(open_options.consistent_index, reader.position()));
       return error;
@@ -62,7 +63,8 @@ base::Result<Wal::Opened> Wal::open_once(base::Env& env, const std::string& dire
     if (item.offset == 0) first_seal = seal;
     sealed = seal.has_value();
   }
-  if (replay.metadata.empty()) return base::Error(Errc::kMetadataMissing, directory + ", " + reader.position());
+  if (replay.log.metadata_bytes().empty())
+    return base::Error(Errc::kMetadataMissing, directory + ", " + reader.position());
   const auto checked = replay.check_end(open_options.consistent_index, reader.position());
   if (!checked) {
     if (!open_options.force) return checked.error();
@@ -101,10 +103,10 @@ base::Result<Wal::Opened> Wal::open_once(base::Env& env, const std::string& dire
   Wal& wal = *opened.wal;
   for (OpenSegment& segment : segments)
     wal.held_.push_back({segment.id.sequence, segment.id.index, std::move(segment.name), std::move(segment.file)});
-  wal.metadata_ = std::move(replay.metadata);
+  wal.metadata_ = replay.log.metadata_bytes();
   wal.crc_ = reader.crc();
   wal.newest_index_ = std::max(replay.newest_index, start.index);
-  wal.last_state_ = replay.result.hard_state;
+  wal.last_state_ = replay.log.state();
   // Any of the entries that are not committed yet may change the members.
   if (wal.newest_index_ > wal.last_state_.commit) wal.uncommitted_change_ = wal.newest_index_;
   wal.writer_ = std::make_unique<PageWriter>(*wal.held_.back().file, end, wal.options_);
@@ -118,7 +120,7 @@ base::Result<Wal::Opened> Wal::open_once(base::Env& env, const std::string& dire
     wal.seal_due_ = !sealed;
   }
   const std::uint64_t end_index = replay.end_index();
-  opened.read = std::move(replay.result);
+  opened.read = replay.take_result();
   if (!checked) ETCDPP_TRY(wal.go_on_without(open_options, end_index, opened.read));
   if (repeat_marker) ETCDPP_TRY(wal.save_snapshot(start));
   if (!wal.secret_ && !options.unsafe_no_fsync) ETCDPP_TRY(wal.go_on_with_seals());

@@ -15,6 +15,7 @@
 #include <etcdpp/proto/raft_codec.h>
 #include <etcdpp/proto/v2_request.h>
 #include <etcdpp/proto/wire.h>
+#include <etcdpp/wal/interpreter.h>
 #include <etcdpp/wal/layout.h>
 #include <etcdpp/wal/record_data.h>
 #include <etcdpp/wal/wal.h>
@@ -25,13 +26,13 @@ namespace {
 
 /// Whether an entry asks for a change of keys, leases, alarms, users, roles or members. etcd does not always record the
 /// index of other entries in its database, so they say nothing.
-bool asks_for_a_change(const raft::Entry& entry) {
+bool asks_for_a_change(const wal::EntryFields& entry) {
   // These are the numbers of fields in InternalRaftRequest.
   constexpr std::array<std::uint32_t, 19> kChanges = {4,    5,    6,    7,    8,    9,    10,   1000, 1011, 1100,
                                                       1101, 1103, 1104, 1105, 1200, 1201, 1203, 1204, 1302};
   if (entry.type != raft::EntryType::kNormal) return true;
-  if (proto::find_v2_request(entry.data.view())) return false;
-  proto::WireReader reader(entry.data.view());
+  if (proto::find_v2_request(entry.data)) return false;
+  proto::WireReader reader(entry.data);
   while (reader.next())
     if (std::ranges::binary_search(kChanges, reader.number())) return true;
   return false;
@@ -60,15 +61,11 @@ class RestReader {
   RestReader(LogRest& rest, const FileState& database) : rest_(rest), database_(database) {}
 
   void add(const wal::Record& record) {
-    if (record.type == std::to_underlying(wal::RecordType::kMetadata)) {
-      if (const auto owner = wal::decode_metadata(record.data)) owner_ = *owner;
-    } else if (record.type == std::to_underlying(wal::RecordType::kState)) {
-      if (const auto state = proto::decode_hard_state(record.data)) commit_ = state->commit;
-    } else if (record.type == std::to_underlying(wal::RecordType::kSnapshot)) {
-      if (const auto marker = wal::decode_marker(record.data)) add_marker(*marker);
-    } else if (record.type == std::to_underlying(wal::RecordType::kEntry)) {
-      if (const auto entry = proto::decode_entry(record.data)) add_entry(*entry);
-    }
+    const auto [meaning, entry, marker] = log_.add(record);
+    owner_ = log_.metadata().value_or(owner_);
+    commit_ = log_.state().commit;
+    if (marker) add_marker(*marker);
+    if (entry) add_entry(*entry);
   }
 
   void finish() {
@@ -79,8 +76,9 @@ class RestReader {
       rest_.writes.clear();
       return;
     }
-    rest_.log_index = std::max({rest_.database_index, marker_, rest_.writes.empty() ? 0 : rest_.writes.back()});
-    const raft::Index reached = std::max({end_, marker_, commit_});
+    const raft::Index marker = log_.highest_marker();
+    rest_.log_index = std::max({rest_.database_index, marker, rest_.writes.empty() ? 0 : rest_.writes.back()});
+    const raft::Index reached = std::max({end_, marker, commit_});
     // The only voter commits whatever it has written, until it is no longer alone.
     if (votes_alone()) commit_ = std::max(commit_, first_change_ == 0 ? rest_.last_index() : first_change_ - 1);
     rest_.committed_index = std::clamp(commit_, rest_.database_index, rest_.last_index());
@@ -105,14 +103,13 @@ class RestReader {
   }
 
   void add_marker(const wal::SnapshotMarker& marker) {
-    marker_ = std::max(marker_, marker.index);
     if (marker.index == rest_.database_index) applied_term_ = marker.term;
     // A snapshot of the leader replaces the entries that were not committed, without overwriting them.
     if (marker.index > std::max(commit_, rest_.database_index) && term_of(marker.index) != marker.term)
       drop_from(commit_ + 1);
   }
 
-  void add_entry(const raft::Entry& entry) {
+  void add_entry(const wal::EntryFields& entry) {
     // An entry replaces those with its index and later ones.
     drop_from(entry.index);
     end_ = entry.index;
@@ -146,8 +143,9 @@ class RestReader {
 
   LogRest& rest_;
   const FileState& database_;
+  wal::Interpreter log_;
   wal::Metadata owner_{};
-  raft::Index commit_ = 0, marker_ = 0, end_ = 0;
+  raft::Index commit_ = 0, end_ = 0;
   /// The first change of members after the database, or 0.
   raft::Index first_change_ = 0;
   /// The term that the log gives to the last entry of the database, or 0.

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include <etcdpp/base/crc32c.h>
-#include <etcdpp/proto/raft_codec.h>
 #include <etcdpp/proto/wire.h>
 #include <etcdpp/raft/conf_change_codec.h>
 
@@ -43,25 +42,16 @@ LogFactsReader::LogFactsReader(std::string path) {
 }
 
 void LogFactsReader::add(const wal::Record& record) {
-  switch (static_cast<wal::RecordType>(record.type)) {
-    case wal::RecordType::kMetadata:
-      if (const auto owner = wal::decode_metadata(record.data)) {
-        facts_.member_id = owner->node_id;
-        facts_.cluster_id = owner->cluster_id;
-      }
-      return;
-    case wal::RecordType::kState:
-      if (const auto state = proto::decode_hard_state(record.data)) add_state(*state);
-      return;
-    case wal::RecordType::kSnapshot:
-      if (const auto marker = wal::decode_marker(record.data)) add_marker(*marker);
-      return;
-    case wal::RecordType::kEntry:
-      if (const auto entry = proto::decode_entry(record.data)) add_entry(*entry);
-      return;
-    case wal::RecordType::kCrc:
-      return;
+  using enum wal::Interpreter::Meaning;
+  const auto [meaning, entry, marker] = log_.add(record);
+  if (const auto& owner = log_.metadata(); owner && meaning == kOwner) {
+    facts_.member_id = owner->node_id;
+    facts_.cluster_id = owner->cluster_id;
   }
+  if (meaning == kHardState) add_state(log_.state());
+  if (marker) add_marker(*marker, meaning == kReplacingMarker);
+  if (entry && meaning == kOverwritingEntry) drop_from(entry->index);
+  if (entry) add_entry(entry->copy());
 }
 
 LogFacts LogFactsReader::finish() {
@@ -77,7 +67,7 @@ void LogFactsReader::add_state(const raft::HardState& state) {
     facts_.first_term = state.term;
 }
 
-void LogFactsReader::add_marker(const wal::SnapshotMarker& marker) {
+void LogFactsReader::add_marker(const wal::SnapshotMarker& marker, bool replaces) {
   if (marker.index == 0) {
     has_beginning_ = true;
     return;
@@ -86,19 +76,15 @@ void LogFactsReader::add_marker(const wal::SnapshotMarker& marker) {
   has_met_leader_ |= marker.term > kFoundingTerm;
   const auto end = facts_.end();
   if (!end || end->index <= facts_.commit || marker.index <= facts_.commit) return;
-  // A snapshot of the leader replaces the entries that were not committed, without overwriting them.
-  const raft::Term own = facts_.term_of(marker.index);
-  if (own == 0)
+  if (facts_.term_of(marker.index) == 0)
     facts_.unconfirmed.push_back({facts_.commit + 1, end->index});
-  else if (own != marker.term)
+  else if (replaces)
     drop_from(facts_.commit + 1);
 }
 
 void LogFactsReader::add_entry(const raft::Entry& entry) {
   const Place place{entry.term, entry.index};
   auto& runs = facts_.runs;
-  // A newer leader has replaced the entries from here on.
-  if (!runs.empty() && runs.back().last >= place.index) drop_from(place.index);
   if (!runs.empty() && runs.back().last + 1 == place.index && runs.back().term == place.term)
     runs.back().last = place.index;
   else

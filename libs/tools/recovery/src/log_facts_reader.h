@@ -4,8 +4,7 @@
 
 #include <etcdpp/raft/types.h>
 #include <etcdpp/recovery/survey.h>
-#include <etcdpp/wal/record.h>
-#include <etcdpp/wal/record_data.h>
+#include <etcdpp/wal/interpreter.h>
 
 namespace etcdpp::recovery {
 
@@ -20,10 +19,11 @@ class LogFactsReader {
 
  private:
   void add_state(const raft::HardState& state);
-  void add_marker(const wal::SnapshotMarker& marker);
+  void add_marker(const wal::SnapshotMarker& marker, bool replaces);
   void add_entry(const raft::Entry& entry);
   void drop_from(raft::Index index);
 
+  wal::Interpreter log_;
   LogFacts facts_;
   raft::Index first_marker_ = 0;
   raft::Index first_normal_ = 0;

@@ -2,6 +2,7 @@
 
 #include <etcdpp/proto/v2_request.h>
 #include <etcdpp/proto/wire.h>
+#include <etcdpp/wal/interpreter.h>
 
 namespace etcdpp::inspect::log {
 
@@ -127,16 +128,13 @@ bool visit_checkpoints(base::BytesView bytes, const Visit& visit) {
 }  // namespace
 
 std::optional<EntryView> view_entry(base::BytesView record_data) {
+  const auto fields = wal::entry_fields(record_data);
+  if (!fields) return {};
   EntryView entry;
-  proto::WireReader reader(record_data);
-  while (reader.next()) {
-    if (reader.number() == 4 && reader.is_bytes()) entry.data = reader.bytes();
-    else if (!reader.is_varint()) continue;
-    else if (reader.number() == 1) entry.type = reader.varint();
-    else if (reader.number() == 2) entry.term = reader.varint();
-    else if (reader.number() == 3) entry.index = reader.varint();
-  }
-  if (!reader.ok() || entry.type > 2) return {};
+  entry.term = fields->term;
+  entry.index = fields->index;
+  entry.type = static_cast<std::uint64_t>(fields->type);
+  entry.data = fields->data;
   if (entry.type == 1) entry.kind = "conf_change";
   else if (entry.type == 2) entry.kind = "conf_change_v2";
   else if (entry.data.empty()) entry.kind = "empty";

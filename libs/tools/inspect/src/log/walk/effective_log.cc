@@ -16,7 +16,6 @@ base::Error changed_meanwhile(const std::string& path) {
 }  // namespace
 
 base::Result<> EffectiveLog::read(LogWalker& walker) {
-  std::size_t markers = 0;
   std::uint64_t next_offset = 0;
   for (;;) {
     ETCDPP_ASSIGN(const bool more, walker.next());
@@ -32,9 +31,8 @@ base::Result<> EffectiveLog::read(LogWalker& walker) {
     const LogCheck& check = walker.check();
     if (walker.entry()) {
       add_entry(walker);
-    } else if (check.markers().size() > markers) {
-      markers = check.markers().size();
-      add_marker(check.markers().back());
+    } else if (const auto& marker = check.step().marker) {
+      add_marker(*marker);
     } else if (!stretches_.empty() && check.state().commit <= stretches_.back().last) {
       committed_ = std::max(committed_, check.state().commit);
     }

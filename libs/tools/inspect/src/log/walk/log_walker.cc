@@ -158,7 +158,7 @@ void LogWalker::judge_frame() {
     decide(frame_.torn ? Ending::kTornTail : Ending::kDamaged, frame_.offset, describe_break(frame_, path()));
     return;
   }
-  const LogCheck::Complaint complaint = check_.add(frame_.record, entry_);
+  const LogCheck::Complaint complaint = check_.check(frame_.record);
   if (complaint)
     decide(complaint.refused ? Ending::kDamaged : Ending::kContradiction, frame_.offset,
            fmt::format("{}, at byte {} of {}", complaint.text, frame_.offset, path()));
