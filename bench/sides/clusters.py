@@ -14,13 +14,15 @@ from typing import Any
 from sides.servers import Server
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+sys.path.append(f"{ROOT}/tests/e2e/support")
+from members import Members  # type: ignore[import-not-found]  # noqa: E402
+
 PUT = {"key": "aw==", "value": "dg=="}
 
 
-class Cluster:
-    """With `tls`, the members have a certificate from scripts/certificates, and their client has another one.
-
-    `launcher` is put in front of the command of each member."""
+class Cluster(Members):  # type: ignore[misc]
+    """Its members are Servers. With `tls`, they have a certificate from scripts/certificates, and their client has
+    another one. `launcher` is put in front of the command of each member."""
 
     def __init__(
         self,
@@ -31,23 +33,24 @@ class Cluster:
         launcher: Sequence[str] = (),
         more_flags: Sequence[str] = (),
     ) -> None:
+        servers = {f"m{i}": Server(f"m{i}", program, folder) for i in range(count)}
+        ports = {name: (server.port, server.peer_port) for name, server in servers.items()}
+        super().__init__(None, program, start=False, folder=folder, ports=ports)
+        self.all, self.servers = servers, list(servers.values())
+        self.generator_flags = ["--cert", f"{folder}/client.pem", "--key", f"{folder}/client.key"] if tls else []
         if tls:
             subprocess.run([f"{ROOT}/scripts/certificates", folder, "member", "client"], check=True)
-        self.folder, self.tls = folder, tls
-        self.generator_flags = ["--cert", f"{folder}/client.pem", "--key", f"{folder}/client.key"] if tls else []
-        self.servers = [Server(f"m{i}", program, folder) for i in range(count)]
-        scheme = "https" if tls else "http"
-        members = ",".join(f"{server.name}={scheme}://127.0.0.1:{server.peer_port}" for server in self.servers)
-        files = {"cert-file": "member.pem", "key-file": "member.key", "trusted-ca-file": "ca.pem"} if tls else {}
-        for server in self.servers:
-            client, peer = f"{scheme}://{server.address}", f"{scheme}://127.0.0.1:{server.peer_port}"
-            flags = {f"{side}{flag}": f"{folder}/{name}" for flag, name in files.items() for side in ("", "peer-")}
-            flags |= {"listen-client-urls": client, "advertise-client-urls": client, "name": server.name}
-            flags |= {"listen-peer-urls": peer, "initial-advertise-peer-urls": peer, "initial-cluster": members}
-            server.more_flags = (*(f"--{flag}={value}" for flag, value in flags.items()), *more_flags)  # type: ignore[assignment]
+            files = {"cert-file": "member.pem", "key-file": "member.key", "trusted-ca-file": "ca.pem"}
+            self.flags = {side + flag: f"{folder}/{name}" for flag, name in files.items() for side in ("--", "--peer-")}
+            self.scheme, self.context = "https", self.client_context("http/1.1")
+        for name, server in self.all.items():
+            words = (f"{flag}={value}" for flag, value in self.flags_of(name).items())
+            server.more_flags = (*words, *more_flags)  # type: ignore[assignment]
             server.launcher = launcher  # type: ignore[assignment]
             server.launch()
-        self.context = self.client_context("http/1.1") if tls else None
+
+    def directory(self, name: str) -> str:
+        return os.path.join(self.folder, name)
 
     def client_context(self, protocol: str) -> ssl.SSLContext:
         context = ssl.create_default_context(cafile=f"{self.folder}/ca.pem")
@@ -58,7 +61,7 @@ class Cluster:
     def connect(self, server: Server, seconds: float) -> http.client.HTTPConnection:
         connection = (
             http.client.HTTPSConnection(server.address, timeout=seconds, context=self.context)
-            if self.tls
+            if self.context
             else http.client.HTTPConnection(server.address, timeout=seconds)
         )
         connection.connect()
@@ -68,12 +71,9 @@ class Cluster:
         """Waits until all members take puts."""
         for _ in range(600):
             with contextlib.suppress(OSError, http.client.HTTPException):
-                connections = [self.connect(server, 5) for server in self.servers]
-                if all("header" in call(connection, "kv/put", PUT) for connection in connections):
-                    for server, connection in zip(self.servers, connections, strict=True):
-                        status = call(connection, "maintenance/status", {})
-                        if status.get("leader") == status["header"]["member_id"]:
-                            return server
+                serve = all("header" in self.call(server, "/v3/kv/put", PUT) for server in self.servers)
+                if serve and (name := self.leader_name()):
+                    return self.all[name]
             time.sleep(0.1)
         sys.exit(f"the members do not serve; see their logs in {self.folder}")
 

@@ -61,6 +61,10 @@ class Server:
         return f"127.0.0.1:{self.client_port}"
 
     @property
+    def port(self):
+        return self.client_port
+
+    @property
     def pid(self):
         return self.process.pid
 

@@ -36,7 +36,7 @@ class Direct:
         self.lab, self.members, self.tls = lab, members, tls
 
     def endpoints(self, _tcp):
-        return self.members.endpoints()
+        return self.members.urls()
 
     def await_verdicts(self):
         """Waits until the health checks call exactly those members healthy that run."""
@@ -49,7 +49,7 @@ class Proxy(Direct):
     def __init__(self, lab, members, tls):
         super().__init__(lab, members, tls)
         self.port, self.tcp_port, self.status_port = free_port(), free_port(), free_port()
-        self.targets = {name: int(members.endpoints(name).rsplit(":", 1)[1]) for name in members.flags}
+        self.targets = {name: port for name, (port, _) in members.ports.items()}
         arguments = self.configure(lab.folder / "proxy.conf")
         lab.environment = lab.environment | {"LD_LIBRARY_PATH": libraries_of(lab.programs["proxy"])}
         self.process = lab.start("proxy", "proxy", {}, arguments)
@@ -61,7 +61,7 @@ class Proxy(Direct):
     def await_verdicts(self):
         def agrees():
             assert self.process.poll() is None, f"the proxy has ended; see {self.lab.folder}"
-            return self.agrees_with(set(self.members.running))
+            return self.agrees_with(set(self.members.all))
 
         await_that(f"{self.lab.folder.name} knows which members run", agrees)
 

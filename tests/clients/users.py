@@ -142,7 +142,8 @@ class Etcdctl(User):
         self.output("lock", self.prefix + "lock", "/bin/true")
         if self.is_direct:  # Only the leader takes this call.
             members = self.route.members
-            self.output("move-leader", members.id_of(min(set(members.flags) - {members.leader()})))
+            follower = min(set(members.ports) - {await_that("a member leads", members.leader_name)})
+            self.output("move-leader", f"{members.id_of(follower):x}")
 
 
 class KubeApiServer(User):

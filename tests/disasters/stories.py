@@ -30,7 +30,7 @@ def directory_from_before_a_restore(world):
     world.save_backup()
     lose_beginning(world)
     old = list(world.cluster.members.values())
-    world.restore()
+    world.restore_backup()
     new = list(world.cluster.members.values())
     return [([*new, old[0]], "Nothing was written"), ([new[0], *old], "Nothing was written")]
 
@@ -80,8 +80,8 @@ def member_under_a_floor(world):
     world.start(behind.name, campaigns=False)
     world.start(donor.name, campaigns=False)
     world.start(damaged.name)
-    if not any("is refilling" in world.log_of(damaged.name).read_text() for _ in attempts()):
-        raise Wrong("a damaged member is not refilled", world.log_of(damaged.name).read_text()[-1500:])
+    if not any("is refilling" in world.log_path(damaged.name).read_text() for _ in attempts()):
+        raise Wrong("a damaged member is not refilled", world.log_path(damaged.name).read_text()[-1500:])
     world.stop_all()
     return [([behind, damaged], "its member was being refilled")]
 

@@ -10,7 +10,8 @@ import subprocess
 import time
 
 import files
-from member import MemberProcess, encoded
+from member import encoded
+from members import Members
 from relay import Relay
 
 # A limit for events that must come. Only a failure waits so long.
@@ -119,26 +120,25 @@ class Directory:
     lost_announcements: "set | None" = None
 
 
-class World:
+class World(Members):
     """Use it in a `with`. `story` tells what has happened, and `directories` are all that are left."""
 
     def __init__(self, site, folder, rng, size=None, users=False):
-        self.site, self.folder, self.rng, self.users = site, folder, rng, users
+        self.site, self.rng, self.users, self.env = site, rng, users, site.env
         # The keys that were sent to a cluster with authentication.
         self.protected = set()
         self.story, self.directories, self.running, self.backup = [], [], {}, None
         self.numbers, self.isolated = itertools.count(1), None
         self.names = [f"m{n}" for n in range(1, (size or rng.choice([1, 3, 3, 3, 3, 3, 3, 5])) + 1)]
         # With few entries, a member that lags gets a snapshot, and its log a gap. A story must not depend on that.
-        self.catch_up = 1000 if size else rng.choice([2, 1000])
+        flags = {"--snapshot-count": 5, "--snapshot-catchup-entries": 1000 if size else rng.choice([2, 1000])}
+        ports = {name: (site.client_ports[name], site.peer_ports[name][0]) for name in self.names}
+        super().__init__("etcdppctl", site.etcd or "etcdppd", flags=flags, start=False, folder=folder, ports=ports)
         self.relays = {name: Relay(*site.peer_ports[name]) for name in self.names}
         self.cluster = Cluster(len(self.names))
         self.clusters = [self.cluster]
         for name in self.names:
             self.add_directory(name)
-
-    def __enter__(self):
-        return self
 
     def __exit__(self, *_):
         self.kill(*self.running)
@@ -161,33 +161,23 @@ class World:
     def address(self, name):
         return "127.0.0.1", self.site.client_ports[name]
 
-    def identity(self, name):
-        """The flags that decide the ids. They are the same for every cluster."""
-        urls = {each: f"http://127.0.0.1:{self.site.peer_ports[each][0]}" for each in self.names}
-        return [
-            f"--name={name}",
-            f"--data-dir={self.cluster.members[name].path}",
-            f"--initial-advertise-peer-urls={urls[name]}",
-            "--initial-cluster=" + ",".join(f"{each}={url}" for each, url in urls.items()),
-        ]
+    def directory(self, name):
+        return self.cluster.members[name].path
 
-    def start(self, name, *flags, campaigns=True):
-        client = f"http://127.0.0.1:{self.site.client_ports[name]}"
-        own = {"listen-client-urls": client, "advertise-client-urls": client}
-        own |= {"listen-peer-urls": f"http://127.0.0.1:{self.site.peer_ports[name][1]}"}
-        own |= {"snapshot-count": 5, "snapshot-catchup-entries": self.catch_up}
-        env = self.site.env
-        if not campaigns:
-            env = env | {"ETCD_ELECTION_TIMEOUT": "50000", "ETCD_INITIAL_ELECTION_TICK_ADVANCE": "false"}
-        program, words = self.site.etcd or "etcdppd", [*self.identity(name), *flags]
-        self.running[name] = process = MemberProcess(program, own, self.log_of(name), words=words, env=env).process
+    def own_flags(self, name):
+        return {"--listen-peer-urls": f"http://127.0.0.1:{self.site.peer_ports[name][1]}"}
+
+    def start(self, name, *words, campaigns=True):
+        patient = {"ETCD_ELECTION_TIMEOUT": "50000", "ETCD_INITIAL_ELECTION_TICK_ADVANCE": "false"}
+        env = self.env | ({} if campaigns else patient)
+        self.running[name] = process = super().start(name, env=env, words=words).process
         # A new member asks the others before it answers them. Two that start together would wait for each other.
         for _ in attempts():
-            if process.poll() is not None or files.has_state(self.cluster.members[name].path):
+            if process.poll() is not None or files.has_state(self.directory(name)):
                 break
 
-    def log_of(self, name):
-        return self.cluster.members[name].path.with_suffix(".log")
+    def log_path(self, name):
+        return self.directory(name).with_suffix(".log")
 
     def kill(self, *names):
         names = [name for name in names if name in self.running]
@@ -195,7 +185,7 @@ class World:
             self.running[name].kill()
         for name in names:
             self.running.pop(name).wait()
-            files.shrink(self.cluster.members[name].path)
+            files.shrink(self.directory(name))
 
     def stop_all(self):
         self.kill(*self.running)
@@ -220,7 +210,7 @@ class World:
     def reachable(self):
         return sorted(name for name in self.running if name != self.isolated)
 
-    def ctl(self, *arguments):
+    def succeeds(self, *arguments):
         done = subprocess.run(
             ["etcdppctl", *arguments], env=self.site.env, capture_output=True, timeout=PATIENCE_SECONDS, check=False
         )
@@ -250,7 +240,7 @@ class World:
                 break
         if self.cluster.forgetful:
             return None
-        logs = "\n".join(self.log_of(each).read_text()[-1500:] for each in self.running)
+        logs = "\n".join(self.log_path(each).read_text()[-1500:] for each in self.running)
         raise Wrong("a majority does not accept writes", logs)
 
     def administer(self, name, path, request):
@@ -333,7 +323,7 @@ class World:
         names = sorted(self.cluster.members)
         names = self.rng.choice([names, names, names[:1], names[-1:]])
         self.kill(*names)
-        purged = [name for name in names if files.purge(self.cluster.members[name].path)]
+        purged = [name for name in names if files.purge(self.directory(name))]
         for name in purged:
             self.cluster.members[name].purged = True
         return purged and f"the logs of {', '.join(purged)} are purged"
@@ -353,7 +343,7 @@ class World:
         self.write_through(name)
         _, keys = read_all(self.address(name), lambda: True)
         login = [f"--user=root:{PASSWORD}"] if self.cluster.has_users else []
-        if not self.ctl(f"--endpoints=127.0.0.1:{self.site.client_ports[name]}", *login, "snapshot", "save", str(path)):
+        if not self.succeeds(f"--endpoints=127.0.0.1:{self.ports[name][0]}", *login, "snapshot", "save", str(path)):
             raise Wrong("a snapshot cannot be saved")
         self.backup = path, set(self.cluster.sent), self.cluster.acknowledged & set(keys), self.cluster.has_users
         return f"{name} saves a backup"
@@ -366,7 +356,7 @@ class World:
     def most_names(self):
         return sorted(self.rng.sample(self.names, self.rng.randint(len(self.names) // 2 + 1, len(self.names))))
 
-    def restore(self):
+    def restore_backup(self):
         if not self.backup:
             return self.save_backup()
         path, sent, acknowledged, has_users = self.backup
@@ -374,7 +364,7 @@ class World:
         self.begin(Cluster(len(self.names), sent=set(sent), acknowledged=set(acknowledged), has_users=has_users))
         for name in self.most_names():
             self.add_directory(name)
-            if not self.ctl("snapshot", "restore", str(path), *self.identity(name), f"--format={kind}"):
+            if not self.succeeds("snapshot", "restore", str(path), *self.identity(name), f"--format={kind}"):
                 raise Wrong("a snapshot cannot be restored")
         return f"the backup is restored into {self.directory_names()}; {self.write()}"
 
@@ -432,7 +422,7 @@ class World:
         directory.lost_announcements = files.announcements(lost.path)
         self.start(lost.name)
         if not files.has_state(directory.path):
-            raise Wrong("a member does not start on an empty volume", self.log_of(lost.name).read_text()[-1500:])
+            raise Wrong("a member does not start on an empty volume", self.log_path(lost.name).read_text()[-1500:])
         self.kill(lost.name)
         return directory
 
@@ -469,7 +459,7 @@ class World:
             self.compact: 3,
             self.purge: 4,
             self.copy: 2,
-            self.restore: 3,
+            self.restore_backup: 3,
             self.found_again: 1,
             self.clone: 1,
             self.force: 2,

@@ -38,52 +38,49 @@ def run(server, lab):
     archiving = {"wal-archive": archive, "wal-archive-recipients-file": "recipients"}
     pki = lab.folder / NAMES[0] / "pki"
     ca, client = pki / "etcd/ca.crt", pki / "apiserver-etcd-client"
-    credentials = [f"--cacert={ca}", f"--cert={client}.crt", f"--key={client}.key"]
+    credentials = (ca, f"{client}.crt", f"{client}.key")
     members = Members(lab, "etcdppd", {name: kubeadm_flags(lab, name) | archiving for name in NAMES}, credentials)
     for user in ("root", "kube-apiserver-etcd-client"):
-        members.ctl("user", "add", user, "--no-password")
-        members.ctl("user", "grant-role", user, "root")
-    members.ctl("auth", "enable")
+        members.output("user", "add", user, "--no-password")
+        members.output("user", "grant-role", user, "root")
+    members.output("auth", "enable")
     api = ApiServer(
         lab, members, {"etcd-cafile": ca, "etcd-certfile": f"{client}.crt", "etcd-keyfile": f"{client}.key"}
     )
-    say(members.ctl("archive", "verify", archive, "--identity=key"))
+    say(members.output("archive", "verify", archive, "--identity=key"))
 
     written, until = {}, time.monotonic() + 23
     while time.monotonic() < until:
         if create(api, name := f"before-{time.monotonic_ns()}"):
             written[name] = time.monotonic()
         time.sleep(0.05)
-    for member in members.running.values():
+    for member in members.all.values():
         member.process.kill()
     burnt = time.monotonic()
     for name in NAMES:
         members.stop(name, kill=True)
-        shutil.rmtree(members.flags[name]["data-dir"])
+        shutil.rmtree(members.directory(name))
 
-    first = [
-        f"--{flag}={members.flags[NAMES[0]][flag]}"
-        for flag in ("name", "data-dir", "initial-cluster", "initial-advertise-peer-urls")
-    ]
+    first = members.identity(NAMES[0])
     told = json.loads(lab.run("etcdppctl", "restore", archive, "--identity=key", "--latest", *first, "-wjson"))
     for command in told["otherMembers"]:
         lab.run(*shlex.split(command))
     for name in NAMES:
-        members.start(name, "etcdppd")
+        members.start(name)
     members.await_health()
-    check("authentication is on", "Status: true" in members.ctl("auth", "status"))
+    check("authentication is on", "Status: true" in members.output("auth", "status"))
 
     await_that("the same API server accepts writes", lambda: create(api, f"after-{time.monotonic_ns()}"))
     stored = {
         key.rpartition("/")[2]
-        for key in members.ctl("get", "--prefix", "--keys-only", "/registry/configmaps/default/").split()
+        for key in members.output("get", "--prefix", "--keys-only", "/registry/configmaps/default/").split()
     }
     await_that("its cache has what the cluster has", lambda: api.is_ready() and cached_names(api) == stored)
     lost = [burnt - when for name, when in written.items() if name not in stored]
     say(f"{len(lost)} of {len(written)} writes are lost; the oldest was {max(lost, default=0):.1f} s old.")
     check("every older write is back", len(lost) < len(written) and max(lost, default=0) <= MOST_LOST_SECONDS)
     check_equal("the members have equal hashes", len(set(members.hashes())), 1)
-    say(members.ctl("archive", "verify", archive, "--identity=key"))
+    say(members.output("archive", "verify", archive, "--identity=key"))
     check_equal(
         "the archive has two lives",
         len(json.loads(lab.run("etcdppctl", "archive", "list", archive, "-wjson"))["lives"]),

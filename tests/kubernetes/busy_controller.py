@@ -7,7 +7,7 @@ import time
 from control_plane import ApiServer
 from member import check, check_equal
 from processes import await_that, say
-from three_members import NAMES, Members, plain_flags
+from three_members import NAMES, Members
 
 QUOTA_BYTES, OBJECT_BYTES, KEPT_SECONDS = 40_000_000, 400_000, 4
 PATH = "/api/v1/namespaces/default/configmaps"
@@ -15,7 +15,7 @@ PATH = "/api/v1/namespaces/default/configmaps"
 
 def run(lab):
     flags = {"quota-backend-bytes": QUOTA_BYTES, "compact-before-quota": f"{KEPT_SECONDS}s"}
-    members = Members(lab, "etcdppd", {name: plain_flags(lab.folder, name) | flags for name in NAMES})
+    members = Members(lab, "etcdppd", dict.fromkeys(NAMES, flags))
     api = ApiServer(lab, members, {"etcd-compaction-interval": "15s"})
     api.request(PATH, {"metadata": {"name": "busy"}}).close()
     words = [lab.programs["kubectl"], "--kubeconfig", api.config, "get", "configmap/busy", "--watch"]
@@ -37,7 +37,7 @@ def run(lab):
     check_equal("the failed writes", failures, [])
     await_that("the watch has the last write", lambda: str(count - 1) in (lab.folder / "watched").read_text().split())
     # Each attempt of the API server's own compaction writes this key first.
-    mark = json.loads(members.ctl("get", "compact_rev_key", "-wjson"))["kvs"][0]
+    mark = json.loads(members.output("get", "compact_rev_key", "-wjson"))["kvs"][0]
     check("the API server goes on compacting", mark["version"] >= 3, mark)
     said = lab.attempt("etcdppctl", *members.arguments("status")).stdout
     check("status blames the quota", "too small for the load" in " ".join(said.split()), said)

@@ -29,7 +29,7 @@ class ApiServer:
         }
         self.config.write_text(json.dumps({"apiVersion": "v1", "kind": "Config"} | config))
         usual = {
-            "etcd-servers": members.endpoints(),
+            "etcd-servers": members.urls(),
             "bind-address": "127.0.0.1",
             "advertise-address": "127.0.0.1",
             "secure-port": port,

@@ -15,7 +15,7 @@ from control_plane import ApiServer
 from member import check, check_equal, check_time, skip
 from processes import await_that, say
 from sides.clusters import written_bytes
-from three_members import NAMES, Members, plain_flags
+from three_members import NAMES, Members
 
 # The open writes are 10 s of work for these disks, which write each object twice. The controller manager gives up
 # a request after 5 s, and its leadership after 10 s.
@@ -86,9 +86,9 @@ def run(lab):
     lab.programs["slow_syncs"] = lab.programs["etcdppd"].with_name("slow_syncs")
     if not lab.programs["slow_syncs"].exists() or lab.attempt("slow_syncs", "0", "true").returncode != 0:
         skip("the flood needs slow_syncs beside etcdppd, and Linux 5.19 or later")
-    flags = {name: plain_flags(lab.folder, name) for name in NAMES}
+    flags = {name: {} for name in NAMES}
     members = Members(lab, "etcdppd", flags, prefix=(lab.programs["slow_syncs"], DISK))
-    if written_bytes([member.process.pid for member in members.running.values()]) == 0:
+    if written_bytes([member.process.pid for member in members.all.values()]) == 0:
         skip("writes to a tmpfs cannot be slowed; set TMPDIR to a folder on a disk")
     api = ApiServer(lab, members, {})
     controllers = api.start_controllers(leader_elect=True)

@@ -116,7 +116,7 @@ def run(lab):
     flags = {name: kubeadm_flags(lab, name) for name in NAMES}
     pki = lab.folder / NAMES[0] / "pki"
     client = pki / "etcd/healthcheck-client"
-    credentials = [f"--cacert={pki}/etcd/ca.crt", f"--cert={client}.crt", f"--key={client}.key"]
+    credentials = (pki / "etcd/ca.crt", f"{client}.crt", f"{client}.key")
 
     say("Three new members of etcdppd start with kubeadm's flags.")
     members = Members(lab, "etcdppd", flags, credentials)
@@ -135,7 +135,7 @@ def run(lab):
     load = Load(lab, ApiServer(lab, members, api_flags))
 
     def bring_up(name, program):
-        members.start(name, program)
+        members.start(name, server=lab.programs[program])
         members.await_health()
         await_that(f"{name} passes the probes", lambda: passes_probes(flags[name]))
         load.await_progress()
@@ -147,11 +147,11 @@ def run(lab):
         members.stop(name)
         load.await_progress()
         bring_up(name, "etcdppd")
-    leader = members.leader()
+    leader = await_that("a member leads", members.leader_name)
     say(f"Killing the leader, {leader}.")
     members.stop(leader, kill=True)
     load.await_progress()
-    members.ctl("compaction", members.revision())
+    members.output("compaction", members.revision())
     bring_up(leader, "etcdppd")
     for name in NAMES:
         members.stop(name)

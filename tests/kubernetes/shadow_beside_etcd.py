@@ -17,7 +17,7 @@ def run(lab):
     flags = {name: kubeadm_flags(lab, name) for name in NAMES}
     pki = lab.folder / NAMES[0] / "pki"
     ca, client = pki / "etcd/ca.crt", pki / "apiserver-etcd-client"
-    members = Members(lab, "etcd", flags, [f"--cacert={ca}", f"--cert={client}.crt", f"--key={client}.key"])
+    members = Members(lab, "etcd", flags, (ca, f"{client}.crt", f"{client}.key"))
     api_flags = {"etcd-cafile": ca, "etcd-certfile": f"{client}.crt", "etcd-keyfile": f"{client}.key"}
     api = ApiServer(lab, members, api_flags)
     written = []
@@ -36,7 +36,7 @@ def run(lab):
         for name, directory in directories.items():
             shutil.rmtree(flags[name]["data-dir"])
             directory.rename(flags[name]["data-dir"])
-            members.start(name, "etcd")
+            members.start(name)
         members.await_health()
         restored = ApiServer(lab, members, api_flags).items("configmaps", "-nshop")
         check_equal("the API server has the ConfigMaps, with their uids and resource versions", restored, written)

@@ -8,7 +8,7 @@ from browser import Browser, find_chromium
 from control_plane import ApiServer
 from member import check, check_equal
 from processes import say
-from three_members import NAMES, Members, plain_flags
+from three_members import NAMES, Members
 
 
 def fill(api):
@@ -33,13 +33,13 @@ def fill(api):
 def run(lab):
     find_chromium()
     ctl = lab.programs["etcdppctl"]
-    members = Members(lab, "etcdppd", {name: plain_flags(lab.folder, name) for name in NAMES})
+    members = Members(lab, "etcdppd", {name: {} for name in NAMES})
     api = ApiServer(lab, members, {"etcd-compaction-interval": 0})
     fill(api)
     browser = lab.cleanup.enter_context(Browser())
 
     say("Looking at the cluster.")
-    with ui_page.Ui(ctl, "--endpoints", members.endpoints()) as ui:
+    with ui_page.Ui(ctl, "--endpoints", members.urls()) as ui:
         ui_page.visit(browser, ui.url)
         ui_page.shows(browser, ".findings", "No problem was found.")
         browser.wait_for("[...document.querySelectorAll('.plot .line')][0].getAttribute('d').split('C').length > 8")
@@ -56,7 +56,7 @@ def run(lab):
         api.process.kill()
         api.process.wait()
         members.await_health()
-        lab.run("etcdppctl", "--endpoints", members.endpoints("node1"), "snapshot", "save", "now.db")
+        lab.run("etcdppctl", "--endpoints", members.urls("node1"), "snapshot", "save", "now.db")
         ui_page.find_largest_resource(browser, ctl, lab.folder / "now.db", "configmaps")
         members.stop("node3")
         ui_page.find_stopped_member(browser, "node3")

@@ -10,7 +10,7 @@ from string import Template
 from control_plane import ApiServer
 from member import check, check_equal
 from processes import await_that, say
-from three_members import NAMES, Members, plain_flags
+from three_members import NAMES, Members
 
 HERE = Path(__file__).parent
 KINDS = "deploy,rs,sts,controllerrevisions,jobs,pods,pvc,secrets,configmaps,services,serviceaccounts"
@@ -93,7 +93,7 @@ def encryption_flags(folder):
 
 
 def run(lab):
-    flags = {name: plain_flags(lab.folder, name) for name in NAMES}
+    flags = {name: {} for name in NAMES}
     flags["node1"]["wal-archive"] = lab.folder / "archive"
     members = Members(lab, "etcdppd", flags)
     # The run compacts by itself, at a moment of its choice.
@@ -106,10 +106,10 @@ def run(lab):
     for application in applications:
         application.settle()
     saved_at = members.revision()
-    lab.run("etcdppctl", "--endpoints", members.endpoints("node1"), "snapshot", "save", "backup.db")
+    lab.run("etcdppctl", "--endpoints", members.urls("node1"), "snapshot", "save", "backup.db")
 
     def undelete(application, *words):
-        printed = members.ctl("undelete", "--namespace", application.name, *words)
+        printed = members.output("undelete", "--namespace", application.name, *words)
         say(f"undelete --namespace {application.name} {' '.join(words)}\n{printed}")
         check(f"{application.name}: the Secret is named as encrypted", "encrypted by aesgcm" in printed, printed)
 
@@ -118,7 +118,7 @@ def run(lab):
         application.delete()
     for application in (saved, archived):
         application.await_deletion()
-    members.ctl("compaction", members.revision())
+    members.output("compaction", members.revision())
     refused = lab.attempt("etcdppctl", *members.arguments("undelete", "--namespace", "saved"))
     check(
         "after a compaction, undelete asks for a file", refused.returncode == 1 and "--from" in refused.stderr, refused

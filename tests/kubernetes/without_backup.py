@@ -9,7 +9,7 @@ from control_plane import ApiServer
 from etcd_tools import etcd_tools
 from member import check, check_equal, skip
 from processes import await_that, say
-from three_members import Members, plain_flags
+from three_members import Members
 
 PREFIX = "/registry/configmaps/shop/"
 
@@ -26,7 +26,7 @@ def config_maps(api):
 
 def run(lab):
     lab.programs["etcd"] = Path(etcd_tools() or skip("Go is needed to build etcd")).resolve() / "etcd"
-    members = Members(lab, "etcd", {"node1": plain_flags(lab.folder, "node1") | {"snapshot-count": 5, "max-wals": 1}})
+    members = Members(lab, "etcd", {"node1": {"snapshot-count": 5, "max-wals": 1}})
     api = ApiServer(lab, members, {"etcd-compaction-interval": 0})
     api.kubectl("create", "namespace", "shop")
 
@@ -49,8 +49,8 @@ def run(lab):
     check("a failed creation is in the WAL too", "already exists" in again.stderr, again)
     before = config_maps(api)
     api.kubectl("delete", "-nshop", "configmaps", "--all", "--wait=false")
-    members.ctl("compaction", "--physical", members.revision())
-    members.ctl("defrag")
+    members.output("compaction", "--physical", members.revision())
+    members.output("defrag")
     first = lab.folder / f"node1/member/wal/{0:016x}-{0:016x}.wal"
     await_that("etcd purges the first segment", lambda: not first.exists())
     check_equal("the ConfigMaps are gone", config_maps(api), {})
@@ -59,8 +59,8 @@ def run(lab):
 
     members.stop("node1", kill=True)
     shutil.copytree(lab.folder / "node1", lab.folder / "copy")
-    members.start("node1", "etcd")
+    members.start("node1")
     members.await_health()
-    say(members.ctl("undelete", "--prefix", PREFIX, "--from", "copy"))
+    say(members.output("undelete", "--prefix", PREFIX, "--from", "copy"))
     await_that("the API server is ready", api.is_ready)
     check_equal("each ConfigMap has its uid and its last data", config_maps(api), before)

@@ -14,13 +14,12 @@ import json
 import os
 import shlex
 import subprocess
-import sys
 import tempfile
 from pathlib import Path
 
 import package_metadata
 from installed import ROOT, run, session_on_this_machine
-from member import Member, check, check_equal, end, wait_until
+from member import Member, check, check_equal, end, skip, wait_until
 from members import Members
 
 NATIVE = Path(os.environ.get("BIN", f"{ROOT}/build/release/bin")).resolve()
@@ -136,8 +135,7 @@ def unit_tests() -> None:
 
 def main() -> None:
     if os.uname().machine != "x86_64":
-        print("SKIPPED: this test needs the programs of an amd64 machine")
-        sys.exit(77)
+        skip("this test needs the programs of an amd64 machine")
     with tempfile.TemporaryDirectory(prefix="etcdpp-arm64-") as folder:
         work = Path(folder)
         tree = make_packages(work)

@@ -19,7 +19,7 @@ from pathlib import Path
 
 import readme
 from installed import READY, ROOT, run, session_on_this_machine
-from member import ENV, check, check_equal, end, free_port, read, wait_until
+from member import ENV, check, check_equal, end, free_port, read, skip, wait_until
 
 HOME = "home/developer"
 PROJECT = f"{HOME}/my projects/etcdpp"
@@ -118,8 +118,7 @@ def main():
     options = parser.parse_args()
     needed = ["debootstrap", *(["micromamba"] if options.way == "conda" else [])]
     if os.geteuid() != 0 or not all(map(shutil.which, needed)):
-        print(f"SKIPPED: this test needs root and {' and '.join(needed)}")
-        sys.exit(77)
+        skip(f"this test needs root and {' and '.join(needed)}")
 
     with tempfile.TemporaryDirectory(dir="/var/tmp") as work:
         debian = (options.debian or Path(work, "debian")).resolve()

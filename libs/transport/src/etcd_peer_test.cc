@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <support/free_port.h>
 #include <support/recorded_sample.h>
 
 #include "test_node.h"
@@ -129,12 +130,6 @@ class Follower final : public transport::LocalMember {
   raft::Message snapshot_;
   std::optional<bool> sent_;
 };
-
-std::uint16_t free_port() {
-  base::SystemClock clock;
-  net::IoThreads threads(1, clock);
-  return (*net::Listener::open("http://127.0.0.1:0", threads, {}, {}, base::null_logger()))->port();
-}
 
 /// A process that ends with its owner.
 class Process {

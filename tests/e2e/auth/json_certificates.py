@@ -12,8 +12,8 @@ from contextlib import ExitStack
 
 from certificates import client_context
 from logged_in import QUICK_LOGINS, Users
-from member import Member, check, check_equal, encoded, end, read, wait_until
-from tls_members import TlsMembers, get
+from member import Member, check, check_equal, encoded, end, get, read, wait_until
+from tls_members import TlsMembers
 from web_socket import WebSocket
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])

@@ -19,7 +19,7 @@ from pathlib import Path
 from unittest import mock
 
 from aws_setups import Setup
-from member import check, end
+from member import check, end, skip
 from own_network import enter_own_network
 
 VERSION = "1.45.8"
@@ -32,8 +32,7 @@ def install(folder):
         for command in ([sys.executable, "-m", "venv", "--clear", folder], pip):
             done = subprocess.run(command, capture_output=True, text=True, check=False)
             if done.returncode != 0:
-                print(f"SKIPPED: botocore cannot be installed from PyPI: {done.stderr[-300:]}")
-                sys.exit(77)
+                skip(f"botocore cannot be installed from PyPI: {done.stderr[-300:]}")
         (folder / "complete").touch()
     sys.path[:0] = map(str, folder.glob("lib/python3*/site-packages"))
 

@@ -17,10 +17,9 @@ import os
 import threading
 import time
 
-from member import check, check_equal, end, read_options, wait_until
+from member import check, check_equal, end, get, read_options, wait_until
 from members import Members, metric
 from small_disks import Disk, enter_namespace
-from tls_members import get
 
 ARGS = read_options(all=False, file_system="tmpfs", only="")
 enter_namespace(as_root=ARGS.file_system != "tmpfs")

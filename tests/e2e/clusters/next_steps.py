@@ -13,9 +13,8 @@ import socket
 import subprocess
 import sys
 
-from member import ENV, check, check_equal, end, free_port, read, wait_until
+from member import ENV, check, check_equal, end, free_port, get, read, wait_until
 from members import Members
-from tls_members import get
 
 CTL, SERVER = sys.argv[1:3]
 

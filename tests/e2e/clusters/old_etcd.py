@@ -12,10 +12,10 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 
 from etcd_tools import etcd_tools
 from member import ENV, check, check_equal, free_port, wait_until
+from member import skip as skip_test
 from members import Members
 from robustness import CTL, SERVER, WORK, run, skip
 
@@ -32,9 +32,8 @@ def find_old_etcd():
         path = f"{WORK}/package/usr/bin/etcd"
     if os.path.exists(path) and "Version: 3.4." in shell('"$OLD" --version', WORK, OLD=path)[1]:
         return path
-    skip("etcd 3.4", "OLD_ETCD does not name it, and apt has no such package etcd-server")
     shutil.rmtree(WORK)
-    sys.exit(77)
+    return skip_test("etcd 3.4: OLD_ETCD does not name it, and apt has no such package etcd-server")
 
 
 OLD = find_old_etcd()

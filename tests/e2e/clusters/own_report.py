@@ -19,9 +19,9 @@ import sys
 import threading
 
 from certificates import LOOPBACK, Authority, join, peer_flags
-from member import check, check_equal, end, free_port, read, wait_until
+from member import check, check_equal, end, free_port, get, read, wait_until
 from members import Members
-from tls_members import TlsMembers, get
+from tls_members import TlsMembers
 
 CTL, SERVER = sys.argv[1:3]
 EARLY = "/metrics?early=true"

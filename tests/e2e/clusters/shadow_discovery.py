@@ -14,12 +14,11 @@ import sys
 
 from certificates import LOOPBACK, Authority, client_flags, ctl_flags, peer_flags
 from etcd_tools import etcd_tools
-from member import Member, check, check_equal, end, free_port, skip, wait_until
+from member import Member, check, check_equal, end, free_port, skip, url_flags, wait_until
 from members import Members
 from relay import Relay
 from repairing import put, refusal
 from shadows import Shadowed, shadow_peer_port
-from tls_members import url_flags
 
 CTL, SERVER = sys.argv[1:3]
 ETCD = f"{etcd_tools() or skip('the real etcd cannot be built without Go')}/etcd"
@@ -144,6 +143,8 @@ def promoted_while_down(cluster):
 class TwoAuthorities(Members):
     """The peer ports refuse the certificates of clients."""
 
+    scheme = "https"
+
     def __init__(self):
         super().__init__(CTL, ETCD, count=1, start=False)
         clients, peers = Authority(self.folder, "clients"), Authority(self.folder, "peers")
@@ -151,12 +152,6 @@ class TwoAuthorities(Members):
         self.flags |= peer_flags(peers.issue("peer", hosts=LOOPBACK), peers)
         self.ctl_flags = ctl_flags(clients, clients.issue("client", usage="clientAuth"))
         self.start_all()
-
-    def peer_url(self, name):
-        return f"https://127.0.0.1:{self.ports[name][1]}"
-
-    def own_flags(self, name):
-        return url_flags(*self.ports[name])
 
 
 def behind_closed_peer_port(cluster):

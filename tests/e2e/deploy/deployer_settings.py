@@ -21,8 +21,7 @@ import urllib.request
 from pathlib import Path
 
 from certificates import Authority, client_context, client_flags, ctl_flags, peer_flags
-from member import ENV, MemberProcess, check, check_equal, end, free_port
-from tls_members import get
+from member import ENV, MemberProcess, check, check_equal, end, free_port, get
 
 CTL, SERVER = map(os.path.abspath, sys.argv[1:3])
 # After one of these lines, Bitnami's start script deletes the data directory.

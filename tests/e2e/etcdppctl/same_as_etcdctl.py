@@ -23,7 +23,7 @@ from answers import Answer, is_help, same, same_output
 from etcd_tools import etcd_tools
 from etcdctl_lines import GROUPS
 from frames import varint
-from member import ENV, Member, check, end, free_port
+from member import ENV, Member, check, end, free_port, skip
 from ports import replace_ports
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
@@ -174,8 +174,7 @@ def compare(name, lines, clients, servers, folder):
 def main():
     tools = etcd_tools()
     if not tools:
-        print("SKIPPED: the comparison with etcdctl, because it cannot be built without Go", flush=True)
-        sys.exit(77)
+        skip("the comparison with etcdctl, because it cannot be built without Go")
     folder = tempfile.mkdtemp(prefix="same-as-etcdctl-")
     ours = os.path.join(folder, "etcdctl")
     clients = {"etcdctl": os.path.join(tools, "etcdctl"), "etcdppctl": ours}

@@ -19,7 +19,7 @@ import tempfile
 from answers import Answer, complaints, same_output
 from etcd_tools import etcd_tools
 from etcdctl_lines import FORMATS, combined, split
-from member import ENV, Member, check, end
+from member import ENV, Member, check, end, skip
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 SHOW = "--show" in sys.argv
@@ -147,8 +147,7 @@ def run(program, line, folder, data, snapshot):
 def main():
     tools = etcd_tools()
     if not tools:
-        print("SKIPPED: the comparison with etcdutl, because it cannot be built without Go", flush=True)
-        sys.exit(77)
+        skip("the comparison with etcdutl, because it cannot be built without Go")
     work = tempfile.mkdtemp(prefix="same-as-etcdutl-")
     ours = os.path.join(work, "etcdutl")
     try:

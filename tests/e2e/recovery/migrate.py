@@ -13,7 +13,7 @@ import sys
 
 from etcd_tools import etcd_tools
 from folders import contents, work_folder
-from member import ENV, Member, check, check_equal, end
+from member import ENV, Member, check, check_equal, end, skip
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 WORK = work_folder()
@@ -72,8 +72,7 @@ def compare_with_etcdutl(etcdutl, directory):
 def main():
     tools = etcd_tools()
     if not tools:
-        print("SKIPPED: there is no Go to build the real etcd", flush=True)
-        sys.exit(77)
+        skip("there is no Go to build the real etcd")
     etcd, directory = os.path.join(tools, "etcd"), os.path.join(WORK, "m1.etcd")
     member = None
     try:

@@ -7,14 +7,12 @@ usage: restores_on_fuse.py <etcdppctl> <etcdppd>          (it needs root and bin
 import os
 import shutil
 import subprocess
-import sys
 
-from member import check, check_equal, wait_until
+from member import check, check_equal, skip, wait_until
 from small_disks import enter_namespace
 
 if not shutil.which("bindfs") or not os.access("/dev/fuse", os.R_OK | os.W_OK):
-    print("SKIPPED: this needs bindfs and /dev/fuse")
-    sys.exit(77)
+    skip("this needs bindfs and /dev/fuse")
 enter_namespace(as_root=True)
 
 from moments import await_archived  # noqa: E402

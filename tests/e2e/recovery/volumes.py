@@ -10,15 +10,15 @@ import os
 import subprocess
 import sys
 
+from member import check, check_equal, skip
+
 if sys.argv[3:] != ["--inside"]:
     if subprocess.run(
         "unshare -rm sh -c 'mount -t tmpfs none /tmp && unshare -U true'", shell=True, check=False
     ).returncode:
-        print("SKIPPED: this user may not mount a file system in a namespace", flush=True)
-        sys.exit(77)
+        skip("this user may not mount a file system in a namespace")
     os.execvp("unshare", ["unshare", "-rm", sys.executable, *sys.argv, "--inside"])
 
-from member import check, check_equal
 from restoring import CTL, at, keys_in, run, run_parts, save_member, serves_keys, start, succeeds
 
 # Without root's capabilities, the permissions of directories count.

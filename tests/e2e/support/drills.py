@@ -14,8 +14,7 @@ def destroy(members, *names):
 
 def restore_first(members, *arguments, ctl=CTL):
     """Restores m1 with its old flags and token. Returns the commands that this prints for the other members."""
-    identity = ("--name=m1", "--initial-cluster", members.initial(), "--initial-advertise-peer-urls")
-    command = (ctl, "restore", *arguments, *identity, members.peer_url("m1"), "--data-dir", members.directory("m1"))
+    command = (ctl, "restore", *arguments, *members.identity("m1"))
     others = printed(succeeds("m1 is restored", *command), "etcdppctl")
     return {re.search(r"--name (\w+)", other)[1]: other for other in others}
 

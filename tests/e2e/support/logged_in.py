@@ -5,8 +5,7 @@ import json
 import os
 import subprocess
 
-from member import ENV, encoded
-from tls_members import get
+from member import ENV, encoded, get
 
 BUCKETS = ("auth", "authUsers", "authRoles")
 # bcrypt's lowest cost, so that a login takes a millisecond.

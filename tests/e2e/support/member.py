@@ -8,8 +8,6 @@ import os
 import subprocess
 import sys
 import time
-import urllib.error
-import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "bench"))
 from sides.member_process import START_SECONDS, MemberProcess  # noqa: E402,F401
@@ -105,21 +103,44 @@ def read(path):
         return f.read()
 
 
+def get(port, context, path, request=None, headers=()):
+    """The status and the body, over a new connection. A `request` is posted as JSON. TLS needs a `context`."""
+    if context:
+        connection = http.client.HTTPSConnection("127.0.0.1", port, context=context, timeout=60)
+    else:
+        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+    try:
+        connection.request(
+            *(("GET", path) if request is None else ("POST", path, json.dumps(request))), headers=dict(headers)
+        )
+        answer = connection.getresponse()
+        return answer.status, answer.read().decode()
+    finally:
+        connection.close()
+
+
+def url_flags(port, peer_port, scheme="https"):
+    client, peer = f"{scheme}://127.0.0.1:{port}", f"{scheme}://127.0.0.1:{peer_port}"
+    return {"--listen-client-urls": client, "--advertise-client-urls": client,
+            "--listen-peer-urls": peer, "--initial-advertise-peer-urls": peer}
+
+
 class Member(MemberProcess):
     """Started on new ports, unless told; `flags` (name: value) win over the usual ones, and None leaves one out. `ready`: it serves; else it has ended,
     which is for the caller to judge. Its log is beside its directory, or in a folder of its own. It says the same peer URL at
-    every start, nobody's unless `own_peer_url`."""
+    every start, nobody's unless `own_peer_url`. `launch` is for MemberProcess."""
 
-    def __init__(self, ctl, server, directory, flags=(), *, port=None, peer_port=None, own_peer_url=False, env=ENV, preexec=None, wait=True, log_folder=None):
+    def __init__(self, ctl, server, directory, flags=(), *, port=None, peer_port=None, own_peer_url=False, env=ENV,
+                 preexec=None, wait=True, log_folder=None, log_path=None, **launch):
         self.ctl_program, self.directory, self.env = ctl, directory, env
         self.port, self.peer_port = port or free_port(), peer_port or free_port()
-        log_path = os.path.join(log_folder or os.path.dirname(directory), f"{os.path.basename(directory)}.log.{self.port}.{time.monotonic_ns()}")
-        client, peer = f"http://127.0.0.1:{self.port}", f"http://127.0.0.1:{self.peer_port}"
-        said, flags = peer if own_peer_url else "http://127.0.0.1:1", dict(flags)
-        arguments = {"--name": "m1", "--data-dir": directory, "--listen-client-urls": client, "--advertise-client-urls": client,
-                     "--listen-peer-urls": peer, "--initial-advertise-peer-urls": said,
-                     "--initial-cluster": f"{flags.get('--name', 'm1')}={said}"} | flags
-        super().__init__(server, arguments, log_path, env=env, preexec_fn=preexec)
+        log_name = f"{os.path.basename(directory)}.log.{self.port}.{time.monotonic_ns()}"
+        log_path = log_path or os.path.join(log_folder or os.path.dirname(directory), log_name)
+        arguments, flags = url_flags(self.port, self.peer_port, "http"), dict(flags)
+        said = arguments["--listen-peer-urls"] if own_peer_url else "http://127.0.0.1:1"
+        arguments |= {"--name": "m1", "--data-dir": directory, "--initial-advertise-peer-urls": said,
+                      "--initial-cluster": f"{flags.get('--name', 'm1')}={said}"} | flags
+        super().__init__(server, arguments, log_path, env=env, preexec_fn=preexec, **launch)
         self.ready = wait and self.await_ready()
 
     def must_be_ready(self):
@@ -135,11 +156,7 @@ class Member(MemberProcess):
 
     def call(self, path, request):
         """The answer or the error of the JSON gateway. Unlike a client library, this never repeats a request."""
-        try:
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.port}{path}", json.dumps(request).encode(), timeout=60) as answer:
-                return json.load(answer)
-        except urllib.error.HTTPError as error:
-            return json.load(error)
+        return json.loads(get(self.port, None, path, request)[1])
 
     def ask_as_peer(self, method, path, body=None):
         """Sends a request to the peer port, and returns the connection without waiting for the answer."""

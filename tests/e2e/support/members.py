@@ -7,15 +7,13 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import urllib.request
 
-from member import ENV, Member, check, free_port, wait_until
+from member import ENV, Member, check, free_port, get, url_flags, wait_until
 
 
-def metric(member, series):
+def metric(member, series, context=None):
     """The value, or -1 if the member does not have the series."""
-    with urllib.request.urlopen(f"http://127.0.0.1:{member.port}/metrics", timeout=20) as page:
-        found = re.search(rf"^{re.escape(series)} (\S+)$", page.read().decode(), re.M)
+    found = re.search(rf"^{re.escape(series)} (\S+)$", get(member.port, context, "/metrics")[1], re.M)
     return float(found[1]) if found else -1
 
 
@@ -36,12 +34,19 @@ class Members:
 
     `flags` are for all members. `fill(member's name, its data directory, --initial-cluster, its peer URL)` may write a directory before
     the members start. `servers` maps names to programs other than `server`, such as etcd. With `start` false, only the ports are
-    chosen, and the test starts the members in any order."""
+    chosen, and the test starts the members in any order. A given `folder` is not removed. `ports` maps the names of
+    the members to their client port and peer port.
 
-    def __init__(self, ctl, server, count=3, flags=(), fill=None, servers=(), start=True):
+    The tests of Kubernetes, the disasters and the benchmarks build on this class. A subclass may set the following."""
+
+    scheme, context = "http", None  # `context` is that of a client with TLS
+    env, launch = ENV, {}  # for the processes of the members; see MemberProcess
+
+    def __init__(self, ctl, server, count=3, flags=(), fill=None, servers=(), start=True, folder=None, ports=None):
         self.ctl, self.server, self.servers, self.flags = ctl, server, dict(servers), dict(flags)
-        self.folder, self.all, self.ctl_flags = tempfile.mkdtemp(prefix="etcdpp-members-"), {}, []
-        self.ports = {f"m{n}": (free_port(), free_port()) for n in range(1, count + 1)}
+        self.folder, self.all, self.ctl_flags = folder or tempfile.mkdtemp(prefix="etcdpp-members-"), {}, []
+        self.keeps_folder = folder is not None
+        self.ports = ports or {f"m{n}": (free_port(), free_port()) for n in range(1, count + 1)}
         self.endpoints = [f"127.0.0.1:{port}" for port, _ in self.ports.values()]
         for name in self.ports if fill else ():
             fill(name, self.directory(name), self.initial(), self.peer_url(name))
@@ -51,7 +56,7 @@ class Members:
             wait_until("the cluster has a version", lambda: self.leader() and all("storageVersion" in status for status in self.status()))
 
     def peer_url(self, name):
-        return f"http://127.0.0.1:{self.ports[name][1]}"
+        return f"{self.scheme}://127.0.0.1:{self.ports[name][1]}"
 
     def initial(self):
         return ",".join(f"{name}={self.peer_url(name)}" for name in self.ports)
@@ -60,13 +65,26 @@ class Members:
         """A subclass returns the flags that differ between members. It is called at every start."""
         return {}
 
-    def start(self, name, flags=(), peer_port=None, server=None, env=ENV):
+    def flags_of(self, name):
+        usual = {"--name": name, "--data-dir": self.directory(name), "--initial-cluster": self.initial()}
+        return usual | url_flags(*self.ports[name], self.scheme) | self.own_flags(name) | self.flags
+
+    def identity(self, name):
+        """The flags that a restore needs for this member."""
+        return [f"--name={name}", f"--data-dir={self.directory(name)}", f"--initial-cluster={self.initial()}",
+                f"--initial-advertise-peer-urls={self.peer_url(name)}"]
+
+    def log_path(self, name):
+        """None gives each start a file of its own."""
+
+    def start(self, name, flags=(), peer_port=None, server=None, env=None, words=()):
         """Starts a member without waiting for it. A member that was added later needs `peer_port` at its first start."""
         if peer_port:
             self.ports[name] = free_port(), peer_port
-        flags = {"--name": name, "--initial-cluster": self.initial()} | self.own_flags(name) | self.flags | dict(flags)
+        flags = self.flags_of(name) | dict(flags)
         self.all[name] = Member(self.ctl, server or self.servers.get(name, self.server), self.directory(name), flags, port=self.ports[name][0],
-                                peer_port=self.ports[name][1], own_peer_url=True, env=env, wait=False, log_folder=self.folder)
+                                peer_port=self.ports[name][1], env=env or self.env, wait=False, log_folder=self.folder,
+                                log_path=self.log_path(name), words=words, **self.launch)
         return self.all[name]
 
     def start_all(self):
@@ -109,8 +127,8 @@ class Members:
         restored_from(tool or self.ctl, {name: snapshot})(name, self.directory(name), self.initial(), self.peer_url(name))
 
     def call(self, member, path, request):
-        """Member.call(), to which a subclass adds TLS or a login."""
-        return member.call(path, request)
+        """Like Member.call(), but also with TLS. A subclass may add a login."""
+        return json.loads(get(member.port, self.context, path, request)[1])
 
     def status_of(self, member):
         return self.call(member, "/v3/maintenance/status", {})
@@ -186,8 +204,7 @@ class Members:
 
     def version(self):
         """That on which the members agree."""
-        with urllib.request.urlopen(f"http://{self.endpoints[0]}/version", timeout=20) as page:
-            return json.load(page)["etcdcluster"]
+        return json.loads(get(int(self.endpoints[0].rsplit(":", 1)[1]), self.context, "/version")[1])["etcdcluster"]
 
     def leader(self):
         """The id on which all members agree, or None."""
@@ -200,4 +217,5 @@ class Members:
     def __exit__(self, *_):
         for member in self.all.values():
             member.end(kill=True)
-        shutil.rmtree(self.folder, ignore_errors=True)
+        if not self.keeps_folder:
+            shutil.rmtree(self.folder, ignore_errors=True)

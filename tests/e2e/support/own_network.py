@@ -5,6 +5,8 @@ import subprocess
 import sys
 import tempfile
 
+from member import skip
+
 FILES = {
     "/etc/hosts": "127.0.0.1 localhost\n",
     "/etc/resolv.conf": "nameserver 127.0.0.1\n",
@@ -22,8 +24,7 @@ def enter_own_network():
         unshare = ["unshare", "--net", "--mount", *(["--map-root-user"] if os.getuid() else [])]
         unshare += ["sh", "-c", 'PATH=$PATH:/usr/sbin; ip link set lo up && exec "$@"', "sh"]
         if not all(map(os.path.exists, FILES)) or subprocess.run([*unshare, "true"], check=False).returncode != 0:
-            print(f"SKIPPED: this needs `unshare`, `ip`, root or user namespaces, and {', '.join(FILES)}")
-            sys.exit(77)
+            skip(f"this needs `unshare`, `ip`, root or user namespaces, and {', '.join(FILES)}")
         environment = os.environ | {"ETCDPP_OWN_NETWORK": str(os.getpid())}
         sys.stdout.flush()
         os.execvpe("unshare", [*unshare, sys.executable, *sys.argv], environment)

@@ -5,6 +5,8 @@ import os
 import subprocess
 import sys
 
+from member import skip
+
 
 def enter_namespace(as_root=False):
     """Runs the script again in a namespace in which it may mount, or skips it. Loop devices need the real root."""
@@ -12,8 +14,7 @@ def enter_namespace(as_root=False):
         return
     unshare = ["unshare", "-m" if as_root else "-rm"]
     if subprocess.run([*unshare, "mount", "-t", "tmpfs", "none", "/tmp"], check=False).returncode:
-        print("SKIPPED: this user may not mount a file system in a namespace", flush=True)
-        sys.exit(77)
+        skip("this user may not mount a file system in a namespace")
     os.execvpe("unshare", [*unshare, sys.executable, *sys.argv], os.environ | {"ETCDPP_OWN_MOUNTS": "1"})
 
 

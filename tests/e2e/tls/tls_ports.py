@@ -14,8 +14,8 @@ import tempfile
 
 from certificates import LOOPBACK, Authority, client_context, client_flags, ctl_flags, join, openssl, peer_flags
 from frames import PREFACE, SETTINGS, frame, request_headers
-from member import ENV, Member, check, check_equal, encoded, end, free_port, read, wait_until
-from tls_members import TlsMembers, get, is_served, url_flags
+from member import ENV, Member, check, check_equal, encoded, end, free_port, get, read, url_flags, wait_until
+from tls_members import TlsMembers, is_served
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 

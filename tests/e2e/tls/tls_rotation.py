@@ -14,6 +14,7 @@ import time
 
 from certificates import LOOPBACK, Authority, client_context, join, replace
 from member import check, check_equal, encoded, end, read, wait_until
+from members import metric
 from over_tls import use_tls
 from raw_calls import fields, first, part
 from sides.slow_readers import SlowCall
@@ -110,9 +111,11 @@ def rotate(members, writer, new_ca):
             check_equal(f"{name} tells once about {flag}", sum(f'"error":"{flag} ' in line for line in complaints), 1)
         for file, use in (members.files.cert, "server"), (members.bundle, "peer-ca"):
             series = f'etcdpp_tls_file_unusable{{file="{file}",use="{use}"}}'
-            check_equal(f"{name} has a metric for the unusable file of {use}", members.metric(member, series), 1)
+            check_equal(
+                f"{name} has a metric for the unusable file of {use}", metric(member, series, members.context), 1
+            )
         series = f'{EXPIRY}{{file="{members.files.cert}",use="server"}}'
-        check_equal(f"{name} tells the new expiry", members.metric(member, series), own.not_after)
+        check_equal(f"{name} tells the new expiry", metric(member, series, members.context), own.not_after)
     members.install(own)
     join(members.bundle, new_ca.cert)
     writer.goes_on("in the end")

@@ -29,8 +29,7 @@ from certificates import (
 )
 from etcd_tools import etcd_tools
 from frames import PREFACE, SETTINGS
-from member import ENV, Member, check_equal, end, free_port, wait_until
-from tls_members import url_flags
+from member import ENV, Member, check_equal, end, free_port, url_flags, wait_until
 
 CTL, SERVER = (os.path.abspath(path) for path in sys.argv[1:3])
 VERSIONS = (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3)
