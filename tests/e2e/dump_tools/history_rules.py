@@ -13,6 +13,7 @@ from pathlib import Path
 
 from folders import work_folder
 from known_history import KnownHistory, delete, has_revision, put
+from kubernetes_values import field, stored
 from member import ENV, check, check_equal, encoded, end, read_options
 
 OPTIONS = read_options()
@@ -127,6 +128,15 @@ def later_swap(it):
     expect(it.copy(), f"{first} {second} 3")
 
 
+def same_uid(it):
+    first, second = (stored("v1", "ConfigMap", field(1, field(1, name) + field(5, "u" * 36))).decode() for name in "AB")
+    it.purge()
+    it.txn([has_revision("/k", 0)], [put("/k", first)])
+    it.txn([has_revision("/k", it.keys["/k"].modified)], [put("/k", second)])
+    it.put("/k", "3")
+    expect(it.copy(database=False), f"{first} {second} 3")
+
+
 def sole_deletion(it):
     it.put("/flag", "on")
     it.purge()
@@ -166,7 +176,7 @@ def alarms(it):
 
 
 RULES = [replay, replay_check, plain_put, known_key, stored_row, counted_revisions, later_swap, leases]
-RULES += [sole_deletion, unnamed_keys, alarms]
+RULES += [same_uid, sole_deletion, unnamed_keys, alarms]
 named = re.findall(r"`history_rules: (\w+)`", PAGE.read_text())
 check("the page names every test", sorted(named) == sorted(rule.__name__ for rule in RULES), named)
 for rule in RULES:

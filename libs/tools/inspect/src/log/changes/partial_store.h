@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -45,7 +46,8 @@ class PartialStore {
     bool reaches_database = false;
     /// Null, or all leases that may exist before the first entry.
     const std::map<std::uint64_t, Answer>* leases = nullptr;
-    /// Assumes that each swap of a Kubernetes object expects a revision that the key really had.
+    /// Assumes that Kubernetes objects are written as the API server does it: each attempt to create one has a new UID,
+    /// and each swap expects a revision that the key really had.
     bool trust_kubernetes = false;
   };
   /// Receives a change, without the fields that describe its entry.
@@ -92,6 +94,9 @@ class PartialStore {
     /// The last entry before which the database was asked for the state.
     std::uint64_t asked = 0;
     bool from_kubernetes = false;
+    /// The last attempt to create a Kubernetes object that did not certainly fail.
+    OperationId creation{};
+    std::uint64_t uid = 0;
   };
   struct Lease {
     Answer exists = Answer::kMaybe;
@@ -158,6 +163,7 @@ class PartialStore {
 
   // partial_store_plan.cc. The functions that return bool return false if the operation was not executed.
   void learn_from_swap(const CompareAndSwap& swap);
+  void learn_from_uid(const CompareAndSwap& swap, std::uint64_t uid);
   void observe(base::BytesView key, std::int64_t revision);
   Answer evaluate(const Compare& compare);
   bool plan(std::uint32_t what, base::BytesView body, int branch, int depth);
@@ -206,6 +212,7 @@ class PartialStore {
   /// Ranges in which no key from before the WAL is left.
   std::vector<std::pair<base::Bytes, base::Bytes>> cleared_;
   std::uint64_t revocations_ = 0;
+  std::unordered_set<std::uint64_t> uids_;
 };
 
 }  // namespace etcdpp::inspect::log

@@ -13,9 +13,29 @@ void PartialStore::learn_from_swap(const CompareAndSwap& swap) {
   Clues& clues = clues_of(swap.key);
   if (swap.put) clues.from_kubernetes = is_kubernetes_value(swap.put->value);
   if (!clues.from_kubernetes) return;
+  if (const std::uint64_t uid = swap.put ? uid_hash(swap.put->value) : 0; uid != 0) learn_from_uid(swap, uid);
   if (swap.expected == 0) return;
   observe(swap.key, swap.expected);
   if (clues.puts.observations() >= kConvincingRevisions) in_.proofs.bound_initial_revision(clues.puts.newest() - 1);
+}
+
+// A creation has succeeded if its UID appears again, in an update or in the database.
+void PartialStore::learn_from_uid(const CompareAndSwap& swap, std::uint64_t uid) {
+  Clues& clues = clues_of(swap.key);
+  if (swap.expected != 0) {
+    if (clues.uid == uid) in_.proofs.prove(clues.creation, {1, swap.expected});
+    return;
+  }
+  if (!uids_.insert(uid).second) in_.proofs.contradict();
+  if (state_of(swap.key).numbers.exists() == Answer::kYes) return;
+  clues.creation = id_of(swap.operation);
+  clues.uid = uid;
+  if (!before_database()) return;
+  const auto stored = in_.database->keys().find(swap.key);
+  if (stored == in_.database->keys().end()) return;
+  const auto row = std::ranges::find(stored->second.rows, uid, &StoredRows::Row::uid);
+  // The row may be from a later `undelete`, so its revision is only an upper bound.
+  if (row != stored->second.rows.end()) in_.proofs.prove(clues.creation, {1, row->created});
 }
 
 // The key has had this mod revision, now or earlier.

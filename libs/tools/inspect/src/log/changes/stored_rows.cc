@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "swap.h"
+
 namespace etcdpp::inspect::log {
 
 namespace {
@@ -33,7 +35,8 @@ base::Result<std::unique_ptr<StoredRows>> StoredRows::read(ReferenceDatabase& re
                                                        .version = at.tombstone ? 0 : kv.version,
                                                        .created = kv.create_revision,
                                                        .lease = kv.lease,
-                                                       .value_hash = std::hash<base::BytesView>()(kv.value)});
+                                                       .value_hash = std::hash<base::BytesView>()(kv.value),
+                                                       .uid = uid_hash(kv.value)});
   }));
   for (const auto& [name, key] : stored->keys_) {
     for (const Row& row : key.rows) {

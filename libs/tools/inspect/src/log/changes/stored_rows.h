@@ -26,6 +26,7 @@ class StoredRows {
     std::int64_t created = 0;
     std::int64_t lease = 0;
     std::uint64_t value_hash = 0;
+    std::uint64_t uid = 0;
     /// The puts of the current pass that fit this row: their number, the last one's offset, and their entries.
     std::uint32_t writers = 0;
     std::uint32_t offset = 0;

@@ -1,6 +1,12 @@
 #include "swap.h"
 
+#include <functional>
+
 namespace etcdpp::inspect::log {
+
+namespace {
+constexpr base::BytesView kProtobufMagic("k8s\0", 4);
+}  // namespace
 
 std::optional<CompareAndSwap> read_swap(const EntryView& entry) {
   if (entry.kind != "txn") return std::nullopt;
@@ -25,9 +31,22 @@ std::optional<CompareAndSwap> read_swap(const EntryView& entry) {
 }
 
 bool is_kubernetes_value(base::BytesView value) {
-  constexpr base::BytesView kProtobufMagic("k8s\0", 4);
   if (value.starts_with(kProtobufMagic) || value.starts_with("k8s:enc:")) return true;
   return (value.starts_with(R"({"apiVersion":")") || value.starts_with(R"({"kind":")")) && value.contains(R"("uid":")");
+}
+
+std::uint64_t uid_hash(base::BytesView value) {
+  constexpr std::size_t kUuidSize = 36;
+  if (!value.starts_with(kProtobufMagic)) return 0;
+  value.remove_prefix(kProtobufMagic.size());
+  // The path is Unknown.raw, the object's metadata, and ObjectMeta.uid.
+  for (const std::uint32_t field : {2U, 1U, 5U}) {
+    proto::WireReader reader(value);
+    value = {};
+    while (value.empty() && reader.next())
+      if (reader.number() == field && reader.is_bytes()) value = reader.bytes();
+  }
+  return value.size() == kUuidSize ? std::hash<base::BytesView>()(value) : 0;
 }
 
 }  // namespace etcdpp::inspect::log

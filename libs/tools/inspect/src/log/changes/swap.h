@@ -22,5 +22,7 @@ std::optional<CompareAndSwap> read_swap(const EntryView& entry);
 
 /// Whether the value begins like one that the API server has encoded or encrypted.
 bool is_kubernetes_value(base::BytesView value);
+/// A hash of `metadata.uid` if the value is a Kubernetes object in protobuf, and otherwise 0.
+std::uint64_t uid_hash(base::BytesView value);
 
 }  // namespace etcdpp::inspect::log
