@@ -63,7 +63,6 @@ class RestReader {
   void add(const wal::Record& record) {
     const auto [meaning, entry, marker] = log_.add(record);
     owner_ = log_.metadata().value_or(owner_);
-    commit_ = log_.state().commit;
     if (marker) add_marker(*marker);
     if (entry) add_entry(*entry);
   }
@@ -78,10 +77,11 @@ class RestReader {
     }
     const raft::Index marker = log_.highest_marker();
     rest_.log_index = std::max({rest_.database_index, marker, rest_.writes.empty() ? 0 : rest_.writes.back()});
-    const raft::Index reached = std::max({end_, marker, commit_});
+    raft::Index commit = log_.state().commit;
+    const raft::Index reached = std::max({end_, marker, commit});
     // The only voter commits whatever it has written, until it is no longer alone.
-    if (votes_alone()) commit_ = std::max(commit_, first_change_ == 0 ? rest_.last_index() : first_change_ - 1);
-    rest_.committed_index = std::clamp(commit_, rest_.database_index, rest_.last_index());
+    if (votes_alone()) commit = std::max(commit, first_change_ == 0 ? rest_.last_index() : first_change_ - 1);
+    rest_.committed_index = std::clamp(commit, rest_.database_index, rest_.last_index());
     if (!rest_.doubt.empty()) return;
     if (reached > rest_.last_index())
       rest_.doubt = log + " lacks entry " + std::to_string(rest_.last_index() + 1);
@@ -105,8 +105,9 @@ class RestReader {
   void add_marker(const wal::SnapshotMarker& marker) {
     if (marker.index == rest_.database_index) applied_term_ = marker.term;
     // A snapshot of the leader replaces the entries that were not committed, without overwriting them.
-    if (marker.index > std::max(commit_, rest_.database_index) && term_of(marker.index) != marker.term)
-      drop_from(commit_ + 1);
+    const raft::Index commit = log_.state().commit;
+    if (marker.index > std::max(commit, rest_.database_index) && term_of(marker.index) != marker.term)
+      drop_from(commit + 1);
   }
 
   void add_entry(const wal::EntryFields& entry) {
@@ -145,7 +146,7 @@ class RestReader {
   const FileState& database_;
   wal::Interpreter log_;
   wal::Metadata owner_{};
-  raft::Index commit_ = 0, end_ = 0;
+  raft::Index end_ = 0;
   /// The first change of members after the database, or 0.
   raft::Index first_change_ = 0;
   /// The term that the log gives to the last entry of the database, or 0.
