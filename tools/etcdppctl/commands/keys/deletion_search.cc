@@ -177,7 +177,7 @@ base::Result<bool> DeletionSearch::only_deletion_follows(std::int64_t revision) 
   ETCDPP_ASSIGN(const auto status, client_.status({}, how_));
   Past since(wish_);
   ETCDPP_ASSIGN(const Reading reading, cluster_source(client_, how_, progress_)(since));
-  // Before 3.6, a compaction may hide the deletions of its own revision.
+  // After a compaction to revision N, etcd 3.5 and older may not report the deletions that were made at N.
   const bool shows_compact_revision = server::Version::parse(status.version()) > server::kEtcd35;
   const std::int64_t last_hidden = reading.span.oldest - (shows_compact_revision ? 1 : 0);
   return last_hidden <= revision + 1 && since.living().empty() && since.last_deletion().last <= revision + 1;

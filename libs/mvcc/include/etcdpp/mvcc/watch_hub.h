@@ -59,9 +59,9 @@ class WatchStore {
   virtual std::optional<base::Bytes> value_at(base::BytesView key, std::int64_t revision) = 0;
   /// The hub calls this one. Override it if the value may be corrupt: an error fails the stream (WatchSink::fail).
   virtual base::Result<std::optional<base::Bytes>> read_value(base::BytesView key, std::int64_t revision) { return value_at(key, revision); }
-  /// If read_value() fails with backend::kNotCached, the hub calls this with that value and the next that it needs.
-  /// Read them from the disk in another thread, and then call WatchHub::on_values_loaded(). The first one must not
-  /// fail in that way again. There is one request at a time, and its keys are valid only during the call.
+  /// If read_value() fails with backend::kNotCached, the hub passes that value and the next ones to load_values().
+  /// Read them from the disk in another thread, and then call WatchHub::on_values_loaded(). read_value() must then not
+  /// return kNotCached for the first of them. Only one load runs at a time. Its keys are valid only during the call.
   struct Value {
     base::BytesView key;
     std::int64_t revision;

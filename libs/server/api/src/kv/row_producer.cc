@@ -142,7 +142,7 @@ void RowProducer::look() {
   arm();
 }
 
-// explain() gives the answer of a write another code.
+// The response to a write never invites a retry, because explain() gives it a code other than Unavailable.
 net::Status RowProducer::final_status(net::Status cause) const {
   net::Status status = explain(std::move(cause));
   status.invites_retry = source_.has_peers && status.code == net::StatusCode::kUnavailable;

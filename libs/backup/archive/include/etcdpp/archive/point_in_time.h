@@ -25,8 +25,8 @@ struct PointInTime {
   std::optional<wal::Moment> before{};
   /// The next recorded state.
   std::optional<wal::Moment> after{};
-  /// A warning for the operator if the members' clocks differ by more than two seconds, or if only clocks that were
-  /// set back give the time of the state. Otherwise it is empty.
+  /// A warning for the operator if the members' clocks differ by more than two seconds, or if every member that
+  /// recorded the time of this state has had its clock set back. Otherwise it is empty.
   std::string uncertainty{};
   /// The (member id, entry index) pairs that the decision depends on. It is final once the input includes all records
   /// of the WAL chunks that contain these entries.

@@ -50,7 +50,7 @@ class SnapshotStorage {
 /// raft takes no further entries while room() is kNone.
 class WalLoop {
  public:
-  /// `promises` is null, or agrees with the log. `wake` wakes the thread that steps this loop.
+  /// `promises` may be null. If not, it must already match `log`. `wake` wakes the thread that steps this loop.
   WalLoop(std::unique_ptr<wal::Wal> log, StorageAcknowledgements& acknowledgements, SnapshotStorage& snapshots, const base::Clock& clock,
           std::unique_ptr<repair::PromiseFile> promises = nullptr, std::function<void()> wake = [] {});
 
